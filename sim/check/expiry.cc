@@ -35,6 +35,14 @@ Duration scaled(Duration silence, int64_t ppm) {
   return Duration(silence.count() / 1'000'000 * (1'000'000 + ppm));
 }
 
+// With the time that the clocks have skipped meanwhile.
+Duration time_between(Instant from, Instant to, const ExpiryRules& rules) {
+  Duration passed = to - from;
+  for (const auto& [when, time] : rules.skips)
+    if (from - kSlack <= when && when <= to) passed += time;
+  return passed;
+}
+
 }  // namespace
 
 void ExpiryJudge::appended(raft::LogPosition position, Instant when) {
@@ -69,6 +77,7 @@ void ExpiryJudge::judge(const std::vector<std::optional<raft::Entry>>& ledger,
         appended && i < ledger.size() && ledger[i] && ledger[i]->term == appended->term;
     if (!known) continue;  // nobody saw it led
     check_end(committed, *appended, rules, violations);
+    check_trash_clock(committed, *appended, rules, violations);
     note_signs(committed, *appended);
   }
 }
@@ -122,14 +131,24 @@ void ExpiryJudge::check_end(const CommittedCommand& committed, const Appended& a
   const Duration silence =
       session != nullptr ? rules.session_silence : silence_of(lease->epoch, rules);
   const Duration least = scaled(silence, -static_cast<int64_t>(rules.drift_ppm_max)) - kSlack;
-  Duration skipped{};
-  for (const auto& [when, time] : rules.skips)
-    if (since - kSlack <= when && when <= appended.when) skipped += time;
-  if (appended.when - since + skipped >= least) return;
+  if (time_between(since, appended.when, rules) >= least) return;
   violations.add({.oracle = Oracle::kExpiry, .when = appended.when},
                  "{} at {} came {} ms after the last sign of life, not {} ms",
                  metadata::operation_name(committed.command.operation), committed.position,
                  to_ms(appended.when - since), to_ms(silence));
+}
+
+void ExpiryJudge::check_trash_clock(const CommittedCommand& committed, const Appended& appended,
+                                    const ExpiryRules& rules, Violations& violations) {
+  const auto* advance = std::get_if<metadata::AdvanceTrash>(&committed.command.operation);
+  if (advance == nullptr || answer_as<metadata::StepTaken>(committed) == nullptr) return;
+  Duration& counted = counted_for_trash_[appended.term];
+  counted += std::chrono::seconds(advance->to - advance->from);
+  const Duration led = time_between(election(appended.term), appended.when, rules);
+  if (counted <= scaled(led, rules.drift_ppm_max) + kSlack) return;
+  violations.add({.oracle = Oracle::kExpiry, .when = appended.when},
+                 "the leader of term {} has added {} ms to the clock of the trash in {} ms",
+                 appended.term, to_ms(counted), to_ms(led));
 }
 
 void ExpiryJudge::judge_overdue(const metadata::StateMachine& state, const ExpiryRules& rules,

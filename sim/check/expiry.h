@@ -5,6 +5,8 @@
 // the log is judged by when its leader appended it, and when a leader of the same term appended the
 // last command of the same client or upload.
 //
+// The clock of the trash likewise: a leader adds no more time than has passed since its election.
+//
 // Each group has a judge of its own. An entry by which the leader goes on with an unfinished
 // command is no sign that it must have heard, but one that it may have.
 //
@@ -77,8 +79,11 @@ class ExpiryJudge {
   void note_signs(const CommittedCommand& committed, const Appended& appended);
   void check_end(const CommittedCommand& committed, const Appended& appended,
                  const ExpiryRules& rules, Violations& violations);
+  void check_trash_clock(const CommittedCommand& committed, const Appended& appended,
+                         const ExpiryRules& rules, Violations& violations);
 
   std::map<Term, Instant> elections_;
+  std::map<Term, Duration> counted_for_trash_;
   std::vector<Appended> appended_;  // by index
   std::map<ClientId, Sign> clients_;
   std::map<metadata::FileHandle, Sign> uploads_;

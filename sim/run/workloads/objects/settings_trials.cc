@@ -22,6 +22,7 @@ using model::RightsVerdict;
 constexpr int kSettingsPerRun = 60;
 constexpr int kQuestionsPerSetting = 16;
 constexpr const char* kTrialBucket = "trial";
+constexpr const char* kTrialUpload = "upload";
 constexpr std::array kTrialKeys{"a", "a/b", "a-b", "d/e", "f"};
 
 std::string trial_id_of(Requester who) {
@@ -242,7 +243,10 @@ void try_lifecycle_settings(Random random, Violations& violations, Tally& tally)
       return violations.add(Oracle::kS3Model, "a valid lifecycle is refused: {}",
                             lifecycle.error().message);
     lifecycle->day = site.day / 1s;
-    for (const char* key : kTrialKeys) bucket.keys[key].versions = draw_trial_versions(random);
+    for (const char* key : kTrialKeys) {
+      bucket.keys[key].versions = draw_trial_versions(random);
+      bucket.keys[key].uploads.push_back({kTrialUpload, {.made = Instant(100s)}});
+    }
     // The model allows an expiration one second early.
     std::map<std::pair<std::string, std::string>, int64_t> earliest;
     for (const auto& due : expirations(site, bucket, Instant(24h), Instant(24h))) {
@@ -250,7 +254,12 @@ void try_lifecycle_settings(Random random, Violations& violations, Tally& tally)
       second = std::min<int64_t>(second, due.due.time_since_epoch() / 1s + 1);
     }
     tally["settings.expirations"] += earliest.size();
-    for (const auto& [key, state] : bucket.keys)
+    for (const auto& [key, state] : bucket.keys) {
+      const int64_t due = earliest.try_emplace({key, kTrialUpload}, INT64_MAX).first->second;
+      if (const int64_t found = lifecycle->expiry_of_upload(key, 100).at; found != due)
+        return violations.add(Oracle::kS3Model,
+                              "a lifecycle aborts an upload of {} at second {} instead of {}: {}",
+                              key, found, due, document);
       for (size_t place = 0; place < state.versions.size(); ++place) {
         const model::Version& version = state.versions[place];
         const int64_t expected = earliest.try_emplace({key, version.id}, INT64_MAX).first->second;
@@ -262,6 +271,7 @@ void try_lifecycle_settings(Random random, Violations& violations, Tally& tally)
                                 place, key, version.bytes.length(), version.tag, found, expected,
                                 document);
       }
+    }
   }
 }
 

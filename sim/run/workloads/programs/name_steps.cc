@@ -22,6 +22,7 @@ class NameSteps final : public StepFamily {
     constexpr auto kChange = Program::StepKind::kChange;
     program.add_step(10, [this] { return make_directory(); }, kChange);
     program.add_step(9, [this] { return rename(program_.any_entry()); }, kChange);
+    program.add_step(2, [this] { return move_below_quota(); }, kChange);
     program.add_step(
         8,
         [this] {
@@ -66,8 +67,32 @@ class NameSteps final : public StepFamily {
     co_await program_.change(prediction, std::move(after), highest, program_.execute(make));
   }
 
-  Task<> rename(std::string from) {
-    const metadata::Rename rename{from, program_.any_target(), random_.chance(1, 6)};
+  // Gives some directory above a target a quota that is all but used up, and then moves there.
+  Task<> move_below_quota() {
+    const std::string to = program_.any_target();
+    std::string limited = directory_above(to);
+    while (limited != program_.top && directory_above(limited) != program_.top &&
+           random_.chance(2, 3))
+      limited = directory_above(limited);
+    if (limited == program_.top || !tree_.has_directory(limited)) co_return;
+    const metadata::Quota former = tree_.find(limited)->settings.quota;
+    co_await set_quota(limited, {.entries = tree_.use(limited).entries + random_.below(2)});
+    co_await rename(program_.any_entry(), to);
+    if (tree_.has_directory(limited)) co_await set_quota(limited, former);
+  }
+
+  Task<> set_quota(std::string path, metadata::Quota quota) {
+    ProgramTree after = tree_;
+    after.entries[path].settings.quota = quota;
+    const Prediction prediction{"change of the quota of " + path};
+    co_await program_.change(prediction, std::move(after), path,
+                             program_.execute(metadata::SetQuota{path, quota}));
+  }
+
+  Task<> rename(std::string from) { return rename(std::move(from), program_.any_target()); }
+
+  Task<> rename(std::string from, std::string to) {
+    const metadata::Rename rename{from, to, random_.chance(1, 6)};
     const ProgramEntry* source = tree_.find(from);
     const ProgramEntry* old = tree_.find(rename.to);
     Prediction prediction{fmt::format("rename of {} to {}", from, rename.to)};
