@@ -384,6 +384,7 @@ enum class StepKind : uint8_t {
   kAdmin,  // `target` is "split", "drain", "undrain" or "transfer"
   kWait,   // holds the later steps back; `target` is "answers" or "repair"
   kAppend,
+  kCat,  // reads a file through a mount
 };
 
 // One timed action of a scenario (steps.h).

@@ -26,8 +26,8 @@ inline constexpr std::string_view kAppendedFiles = "/appended/";
 
 // The JSON key of each StepKind, in the enum's order. A fault has the key of its own kind.
 inline constexpr std::string_view kStepKeys[] = {
-    "",     "heal",   "put",  "get",  "stat",     "list",  "mkdir", "rename",
-    "copy", "remove", "open", "read", "snapshot", "admin", "wait",  "append"};
+    "",       "heal", "put",  "get",      "stat",  "list", "mkdir",  "rename", "copy",
+    "remove", "open", "read", "snapshot", "admin", "wait", "append", "cat"};
 inline std::string_view step_key(StepKind kind) { return kStepKeys[static_cast<size_t>(kind)]; }
 
 struct StepResult {

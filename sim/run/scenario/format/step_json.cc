@@ -40,6 +40,7 @@ std::vector<std::string_view> details_of_step(StepKind kind) {
     case StepKind::kPut: return {"at", "expect", "within", "client", "size", "text", "base64"};
     case StepKind::kAppend: return {"at", "expect", "within", "client", "size"};
     case StepKind::kGet: return {"at", "expect", "within", "client", "text", "base64", "snapshot"};
+    case StepKind::kCat:
     case StepKind::kRead: return {"at", "expect", "within", "client", "text", "base64"};
     case StepKind::kRename:
     case StepKind::kCopy: return {"at", "expect", "within", "client", "to"};

@@ -68,6 +68,7 @@ Task<> StepClients::run_machine(OperatorClients clients, std::string host, uint3
 }
 
 Task<> StepClients::serve(Machine& machine, Nursery& steps) {
+  machine.tasks = &steps;
   for (; !queue_.is_closed(); co_await machine.inbox.changed.wait())
     for (const size_t index : std::exchange(machine.inbox.steps, {}))
       steps.spawn(perform(machine, index));
@@ -79,7 +80,8 @@ Task<> StepClients::perform(Machine& machine, size_t index) {
   const auto done = co_await act(machine, step, result);
   if (!done)
     result.error = done.error();
-  else if (step.kind == StepKind::kGet || step.kind == StepKind::kRead)
+  else if (step.kind == StepKind::kGet || step.kind == StepKind::kRead ||
+           step.kind == StepKind::kCat)
     sum_up_bytes_read(step, result);
   --machine.inbox.unanswered;
   queue_.end(index, std::move(result));
@@ -108,6 +110,10 @@ Task<Result<void>> StepClients::act(Machine& machine, ScenarioStep step, StepRes
     result.bytes = std::move(bytes);
     co_return Result<void>();
   }
+  if (step.kind == StepKind::kCat)
+    co_return co_await run_.operations.timed(
+        {.client = result.client, .kind = "open_read", .text = describe(step)},
+        read_mounted(machine, step, result));
   const bool keeps = step.kind == StepKind::kOpen || step.kind == StepKind::kSnapshot;
   if (!keeps && step.kind != StepKind::kRead && step.snapshot.empty())
     co_return co_await operate(machine, step, result);
@@ -126,6 +132,7 @@ Task<Result<void>> StepClients::operate(Machine& machine, ScenarioStep step, Ste
   operation.parents = step.kind == StepKind::kMkdir;
   operation.recursive = step.kind == StepKind::kRemove;
   changes_begun_ += changes_files(operation.act) ? 1 : 0;
+  names_were_changed_ |= step.kind == StepKind::kRename || step.kind == StepKind::kRemove;
   Buffer bytes;
   if (step.kind == StepKind::kPut) {
     operation.number = run_.machines.random("bytes of steps", changes_begun_).next();
@@ -216,6 +223,25 @@ Task<Result<void>> StepClients::read_moment(Machine& machine, ScenarioStep step,
                         describe(step));
   result.bytes = std::move(sink.bytes);
   result.rebuilt_bytes = read->rebuilt_bytes;
+  co_return Result<void>();
+}
+
+// An open gets the file that has the name now. Only the directories on its path may be older.
+Task<Result<void>> StepClients::read_mounted(Machine& machine, ScenarioStep step,
+                                             StepResult& result) {
+  const Moment before = acknowledged_files(record_.history);
+  const uint64_t changes = changes_begun_;
+  auto read = co_await machine.mount.read(step.target, *machine.tasks);
+  const bool is_certain = changes == changes_begun_ && before.contains(step.target) &&
+                          (!names_were_changed_ || step.target.rfind('/') == 0);
+  if (!read && read.error().is(Code::kNotFound) && is_certain)
+    run_.violations.add(Oracle::kPosixModel, "{}: the mount misses the file", describe(step));
+  CO_TRY_VOID(read);
+  const Content content = content_of(*read);
+  if (is_certain ? before.at(step.target) != content : !stored_.contains(content))
+    run_.violations.add(Oracle::kPosixModel, "{}: the mount shows other bytes than the latest put",
+                        describe(step));
+  result.bytes = *std::move(read);
   co_return Result<void>();
 }
 

@@ -1,7 +1,8 @@
 #pragma once
 // StepClients: the machines that perform a scenario's operations, commands and waits. Operations
 // enter the history of the native clients, so the same oracles judge them. Appends, and reads of an
-// open file or of a snapshot, are judged here. Owned by Load, outlives the processes; one thread.
+// open file, of a snapshot or through a mount, are judged here. Owned by Load, outlives the
+// processes; one thread.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,6 +18,7 @@
 #include "sim/run/cluster/operator_clients.h"
 #include "sim/run/workloads/appends/judged_appends.h"
 #include "sim/run/workloads/files/user.h"
+#include "sim/run/workloads/steps/step_mount.h"
 #include "sim/run/workloads/steps/step_queue.h"
 #include "sim/run/workloads/workload.h"
 
@@ -45,6 +47,8 @@ class StepClients {
     OperatorClients clients;
     uint32_t number;
     StepQueue::Inbox inbox;
+    StepMount mount{clients.env, clients.client};
+    Nursery* tasks = nullptr;
     std::map<std::string, Opened> opened = {};
     std::multimap<std::string, std::unique_ptr<nodes::Appender>> idle_appenders = {};
   };
@@ -58,6 +62,7 @@ class StepClients {
   Task<Result<void>> append(Machine& machine, ScenarioStep step, StepResult& result);
   Task<Result<void>> keep_moment(Machine& machine, ScenarioStep step);
   Task<Result<void>> read_moment(Machine& machine, ScenarioStep step, StepResult& result);
+  Task<Result<void>> read_mounted(Machine& machine, ScenarioStep step, StepResult& result);
   Task<Result<void>> administer(OperatorClients clients, std::string command,
                                 std::vector<std::string> servers);
   Task<Result<void>> await_answers(Env& env);
@@ -69,6 +74,7 @@ class StepClients {
   std::set<Content> stored_;  // by any put that has begun
   std::set<std::string> drained_;
   uint64_t changes_begun_ = 0;
+  bool names_were_changed_ = false;  // by a rename or a removal
   JudgedAppends appends_{run_};
   std::set<std::string> appended_;  // the files that an append step has opened
 };
