@@ -54,7 +54,7 @@ if(DOGFS_PROFILE STREQUAL "count")
 elseif(DOGFS_PROFILE)
   add_compile_options(-fprofile-use=${DOGFS_PROFILE} -Wno-backend-plugin -flto=thin)
   add_link_options(-flto=thin LINKER:--thinlto-jobs=all,--thinlto-cache-dir=${PROJECT_BINARY_DIR}/lto
-                   LINKER:-z,keep-text-section-prefix)
+                   LINKER:-z,keep-text-section-prefix,--emit-relocs)
 endif()
 
 function(dogfs_optimise target level)
