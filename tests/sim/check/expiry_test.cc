@@ -59,6 +59,18 @@ TEST_CASE("a session that was silent for its time may be ended, not before") {
   }
 }
 
+TEST_CASE("a leader adds no more to the clock of the trash than the time since its election") {
+  for (const auto& [added, breaches] : {std::pair<uint64_t, int>{2, 0}, {3, 1}}) {
+    Forged forged;
+    forged.elect(1, 0s);
+    forged.elect(2, 10s);
+    forged.commit(2, 13s, metadata::AdvanceTrash{0, 3});
+    forged.commit(2, 15s, metadata::AdvanceTrash{3, 3 + added});
+    for (CommittedCommand& committed : forged.commands) committed.response = metadata::StepTaken{};
+    CHECK_EQ(forged.breaches(), breaches);
+  }
+}
+
 TEST_CASE("each renewal of a lease counts, and a clock may be as fast as it may drift") {
   for (const auto& [when, breaches] :
        {std::pair<Duration, int>{8s, 0}, {8s - 4ms, 0}, {8s - 20ms, 1}}) {

@@ -68,6 +68,33 @@ TEST_CASE("the durable view knows names and bytes only as far as they were synce
   CHECK_EQ(durable("d/b/c"), "(missing)");
 }
 
+TEST_CASE("a long run of zeros behind the end is read, written over and spoiled like other bytes") {
+  const std::string zeros(100'000, '\0');
+  for (int seed = 0; seed < 20; ++seed) {
+    DiskImage image(kCapacity);
+    Random random(seed);
+    const auto file = durable_file(image, "the older bytes");
+    REQUIRE(image.truncate(file, 3));
+    REQUIRE(image.write(file, 3, text(zeros)));
+    CHECK(all_of(image, file) == "the" + zeros);
+    if (seed % 2 == 0) sync_all(image, file);
+    image.power_loss(random);
+    const std::string found = all_of(image, file);
+    if (found != "the" + zeros) {
+      CHECK((seed % 2 == 1 && (found == "the" || found == "the older bytes")));
+      continue;
+    }
+    std::string expected = found;
+    REQUIRE(image.write(file, 50'000, text("dog")));
+    expected.replace(50'000, 3, "dog");
+    sync_all(image, file);
+    REQUIRE(image.rot("f", 90'000, 0));
+    expected[90'000] = 1;
+    CHECK(all_of(image, file) == expected);
+    CHECK(file->durable() == expected);
+  }
+}
+
 TEST_CASE("synced bytes survive every power loss, whatever unsynced writes lie beside them") {
   for (int seed = 0; seed < kSeeds; ++seed) {
     DiskImage image(kCapacity);
