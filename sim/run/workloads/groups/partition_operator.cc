@@ -42,10 +42,13 @@ PartitionOperator::PartitionOperator(Env& env, rpc::Client& rpc, std::vector<Add
       splits_(std::move(splits)),
       errors_(errors) {}
 
-// Another split or move may be running, or a server may just have left.
+// Another split or move may be running, or a server may just have left. Like a change of members,
+// a change of groups is a single attempt here, which ends as unknown if its server falls silent.
 Task<Result<proto::ChangeGroupsReply>> PartitionOperator::ask(proto::ChangeGroupsRequest request) {
+  const bool changes = request.action != proto::ChangeGroupsRequest::Action::kShow;
   return judged_by(errors_, "a change of groups", ask_about_groups(calls_, std::move(request)),
-                   {Code::kPrecondition, Code::kNotFound});
+                   {Code::kPrecondition, Code::kNotFound},
+                   changes ? kEveryMetadataServer : Needs());
 }
 
 Task<> PartitionOperator::prepare() {
