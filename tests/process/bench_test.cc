@@ -133,8 +133,8 @@ TEST_CASE("every part of the benchmark of bytes stands beside the null system") 
   CHECK_EQ(of_dogfs["cold"], 2);
   for (const char* part : {"once", "mixed"}) CHECK_EQ(of_dogfs[part], 1);
   CHECK_EQ(of_dogfs["degraded"], 3);  // none, one and two dead
-  CHECK_EQ(of_null["append"], 2);
-  CHECK_EQ(of_dogfs["append"], 2);
+  CHECK_EQ(of_null["append"], 4);
+  CHECK_EQ(of_dogfs["append"], 4);
   CHECK_EQ(processes_about(place), 0);
   CHECK_EQ(run(scratch, {"bench", "data", "--parts", "nothing"}).exit_code, 2);
 }
