@@ -17,8 +17,4 @@ nlohmann::ordered_json json_of(const Scenario& scenario);
 // Describes the JSON as JSON Schema. scenarios/schema.json is printed from the result.
 nlohmann::json schema_of_scenarios();
 
-// Converts one fault. A `lasting` fault has no time.
-Fault fault_from(const nlohmann::ordered_json& from);
-nlohmann::ordered_json fault_json(const Fault& fault, bool lasting);
-
 }  // namespace dogfs::sim

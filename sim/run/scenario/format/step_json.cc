@@ -11,7 +11,7 @@
 
 #include "core/s3/checksums/digest.h"
 #include "sim/run/scenario/fault_words.h"
-#include "sim/run/scenario/format/members.h"
+#include "sim/run/scenario/format/fault_json.h"
 #include "sim/run/scenario/steps.h"
 
 namespace dogfs::sim {
