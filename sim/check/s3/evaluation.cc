@@ -183,7 +183,8 @@ void Evaluation::check_etag(const Version& object, const std::string& etag, bool
                             Status status) {
   if (etag.empty()) return;
   if (etag != "*" && is_placeholder(object.etag)) return may_refuse_if(true, status);
-  refuse_if((etag == "*" || etag == object.etag) != must_match, status);
+  const bool matches = etag == "*" || std::ranges::count(etags_in(etag), object.etag) > 0;
+  refuse_if(matches != must_match, status);
 }
 
 // A change that names an ETag needs the right to read the object.

@@ -145,7 +145,12 @@ void Evaluation::remove() {
   const RightsVerdict bypass = right("s3:BypassGovernanceRetention", key, nullptr);
   may_refuse_if(request_.bypass && bypass != RightsVerdict::kYes, Status::kDenied);
   need_to_compare(version, request_.id.empty() ? "s3:GetObject" : "s3:GetObjectVersion");
-  if (version != nullptr) check_etag(*version, request_.if_match, true, Status::kConditionFailed);
+  if (version != nullptr) {
+    check_etag(*version, request_.if_match, true, Status::kConditionFailed);
+    const uint64_t length = version->bytes.length();
+    refuse_if(request_.if_length.value_or(length) != length || request_.if_ancient,
+              Status::kConditionFailed);
+  }
   if (version == nullptr && !request_.if_match.empty()) {
     for (const Status status : {Status::kNoSuchKey, Status::kConditionFailed}) {
       may_refuse_if(true, status);

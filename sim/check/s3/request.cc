@@ -103,6 +103,13 @@ std::string_view name_of(Status status) {
   return kNames[std::to_underlying(status)];
 }
 
+std::vector<std::string> etags_in(std::string_view condition) {
+  std::vector<std::string> etags;
+  for (size_t at = 0; at < condition.size(); at += etags.back().size() + 1)
+    etags.emplace_back(condition.substr(at, condition.find(',', at) - at));
+  return etags;
+}
+
 std::string describe(const Request& request) {
   constexpr std::string_view kInterfaces[] = {"s3", "rest", "native"};
   Line line(fmt::format("{} {} {}", name_of(request.who),
@@ -113,6 +120,8 @@ std::string describe(const Request& request) {
   line.flag("checksum", request.checksum).number("length", request.length.value_or(0));
   line.number("part", request.part).number("parts", request.parts.size());
   line.text("if_match", request.if_match).text("if_none_match", request.if_none_match);
+  if (request.if_length) line.text("if_length", std::to_string(*request.if_length));
+  line.flag("if_ancient", request.if_ancient);
   line.text("tag", request.tag.value_or("")).number("acl", request.acl);
   line.retention(request.retention).flag("hold", request.legal_hold).flag("bypass", request.bypass);
   line.number("sse", request.sse).number("source_sse", request.source_sse);

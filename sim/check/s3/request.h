@@ -98,8 +98,11 @@ struct Request {
   uint32_t part = 0;
   std::vector<NamedPart> parts = {};
 
-  std::string if_match = {};
+  std::string if_match = {};  // "*", or ETags with commas between them
   std::string if_none_match = {};
+  // Further conditions of a deletion with `if_match`.
+  std::optional<uint64_t> if_length = {};
+  bool if_ancient = false;  // demands a date long before the run, which no object has
 
   std::optional<std::string> tag = {};  // the object's tag; a copy without it keeps the source's
   Acl acl = Acl::kPrivate;
@@ -191,6 +194,9 @@ struct Exchange {
   bool open() const { return answer.status == Status::kUnknown; }
 };
 using BucketHistory = std::vector<Exchange>;
+
+// Splits the value of `if_match` or `if_none_match`.
+std::vector<std::string> etags_in(std::string_view condition);
 
 std::string_view name_of(Requester who);
 std::string_view name_of(Verb verb);

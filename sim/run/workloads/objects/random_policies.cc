@@ -128,6 +128,12 @@ model::Policy generate_bucket_policy(Random& random, PolicyRange range) {
     const auto place = static_cast<ptrdiff_t>(random.below(policy.size() + 1));
     policy.insert(policy.begin() + place, {.actions = {"s3:*"}});
   }
+  // No object is green, so this changes no decision. But the gateway has to look the object up,
+  // and to decide again if the object changes before the request commits.
+  if (random.chance(2, 3))
+    policy.push_back({.deny = true,
+                      .actions = {"s3:PutObject", "s3:AbortMultipartUpload"},
+                      .conditions = {{.key = ConditionKey::kExistingTag, .values = {"green"}}}});
   for (model::Statement& statement : policy) {
     if (random.chance(1, 2)) continue;
     statement.principals =

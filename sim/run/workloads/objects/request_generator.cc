@@ -33,6 +33,7 @@ class RequestSource::RequestGenerator {
 
   Kind kind() {
     const RequestSource& s = source_;
+    const bool can_join = std::ranges::any_of(s.uploads_seen_, &KnownUpload::can_join);
     const bool files = s.files_ && !s.options_.old_cluster;
     // Favours trash requests in the few buckets in which a restore over REST can be tested.
     const uint32_t restores = s.shared_ || s.owner_ == model::Requester::kRoot ? 12 : 48;
@@ -49,6 +50,7 @@ class RequestSource::RequestGenerator {
         {&RequestGenerator::configure_encryption, s.encrypts_ ? 4 : 0},
         {&RequestGenerator::lock, s.locks_ ? 10 : 0},
         {&RequestGenerator::upload, s.uploads_ ? 18 : 0},
+        {&RequestGenerator::join_parts, can_join ? 200 : 0},
         {&RequestGenerator::file_command, files ? 24 : 0},
         {&RequestGenerator::tree_command, files && !s.quota_ ? 3 : 0},
         {&RequestGenerator::trash,
@@ -96,11 +98,21 @@ class RequestSource::RequestGenerator {
     const auto found = source_.etags_.find(request_.key);
     return found == source_.etags_.end() ? std::string(32, '0') : found->second;
   }
+  // Often a list, in which `etag` has any place among ETags that no object has.
+  std::string etag_list(std::string etag) {
+    for (uint64_t left = random_.below(3); left > 0; --left) {
+      const std::string other(32, static_cast<char>('0' + left));
+      etag = one_in(2) ? etag + ',' + other : other + ',' + etag;
+    }
+    return etag;
+  }
   void maybe_write_condition() {
     if (one_in(6))
       request_.if_none_match = "*";
+    else if (one_in(4))
+      request_.if_match = etag_list(known_etag());
     else if (one_in(5))
-      request_.if_match = known_etag();
+      request_.if_none_match = etag_list(one_in(2) ? known_etag() : std::string(32, 'f'));
   }
 
   void fill(uint64_t size) {
@@ -167,7 +179,8 @@ class RequestSource::RequestGenerator {
   void get() {
     request_.verb = one_in(4) ? Verb::kHead : Verb::kGet;
     maybe_name_version();
-    if (one_in(4)) (one_in(2) ? request_.if_match : request_.if_none_match) = known_etag();
+    if (one_in(4))
+      (one_in(2) ? request_.if_match : request_.if_none_match) = etag_list(known_etag());
     if (request_.verb == Verb::kGet && one_in(6)) request_.length = random_.between(1, 3000);
     request_.sse = offered_key(request_.key);
     maybe_pause();
@@ -197,7 +210,12 @@ class RequestSource::RequestGenerator {
     request_.verb = Verb::kDelete;
     maybe_name_version();
     request_.bypass = source_.locks_ && one_in(2);
-    if (request_.id.empty() && one_in(5)) request_.if_match = known_etag();
+    if (!request_.id.empty() || !one_in(3)) return;
+    request_.if_match = one_in(3) ? "*" : etag_list(known_etag());
+    request_.if_ancient = one_in(6);
+    for (const model::ListingItem& item : source_.last_listing_)
+      if (item.key == request_.key && item.latest && one_in(2))
+        request_.if_length = item.length + (one_in(3) ? 1 : 0);
   }
 
   void remove_many() {
@@ -301,7 +319,7 @@ class RequestSource::RequestGenerator {
     if (!one_in(20)) request_.key = known.key;
     request_.id = known.id;
     if (one_in(5))
-      request_.verb = one_in(2) ? Verb::kAbort : Verb::kListParts;
+      request_.verb = one_in(source_.shared_ ? 4 : 2) ? Verb::kListParts : Verb::kAbort;
     else if (known.parts.empty() || one_in(known.parts.size() == 1 ? 2 : 4))
       put_part(known);
     else
@@ -310,17 +328,33 @@ class RequestSource::RequestGenerator {
 
   void put_part(const KnownUpload& known) {
     request_.verb = Verb::kPutPart;
-    request_.part = known.parts.size() == 1 && one_in(2) ? 2 : 1;
+    request_.part = known.parts.size() == 1 && (known.can_join || one_in(2)) ? 2 : 1;
     request_.checksum = known.checksum;
     request_.sse = offered_key(known.customer_key);
     if (known.parts.contains(request_.part)) source_.replaced_ = known;
     const bool large = request_.part == 1 && source_.options_.large_parts > 0;
     source_.options_.large_parts -= large ? 1 : 0;
+    if (large) act_rightly_on(known);
     fill(large ? model::kPartBytesMin : size());
     model::NamedPart& named =
         request_.parts.emplace_back(model::NamedPart{request_.part, request_.etag});
     if (known.checksum)
       named.crc32 = s3::to_base64(s3::Digest::of(s3::Algorithm::kCrc32, step_.bytes.text()));
+  }
+
+  // Large parts are costly and therefore few, so their requests avoid needless refusals.
+  void act_rightly_on(const KnownUpload& known) {
+    request_.who = model::Requester::kRoot;
+    request_.key = known.key;
+    request_.id = known.id;
+    request_.sse = known.customer_key;
+  }
+
+  // Only an upload with a large first part can become an object of several parts.
+  void join_parts() {
+    const KnownUpload known = *std::ranges::find_if(source_.uploads_seen_, &KnownUpload::can_join);
+    known.parts.size() == 1 ? put_part(known) : complete(known);
+    act_rightly_on(known);
   }
 
   void race_with_part() {
@@ -336,7 +370,7 @@ class RequestSource::RequestGenerator {
     request_.sse = offered_key(known.customer_key);
     std::string digests;
     for (const auto& [number, part] : known.parts) {
-      if (number > 1 && one_in(2)) break;
+      if (number > 1 && !known.can_join && one_in(2)) break;
       request_.parts.push_back(part);
       for (size_t at = 0; at < part.etag.size(); at += 2)
         digests += static_cast<char>(std::stoi(part.etag.substr(at, 2), nullptr, 16));

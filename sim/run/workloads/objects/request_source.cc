@@ -30,6 +30,9 @@ RequestSource::RequestSource(Random random, const SourceOptions& options)
       {.verb = Verb::kCreateBucket, .who = owner_, .object_lock = locks_ && random.chance(3, 4)});
   if (versions_ && random.chance(2, 3))
     opening_.push_back({.verb = Verb::kSetVersioning, .versioning = model::Versioning::kEnabled});
+  // An old cluster has little time before its upgrade, and keeps null versions in another way.
+  if (!any && suspends_ && random.chance(2, 3))
+    opening_.push_back({.verb = Verb::kSetVersioning, .versioning = model::Versioning::kSuspended});
   if (lifecycle_)
     opening_.push_back({.verb = Verb::kSetLifecycle, .lifecycle = generate_lifecycle(random)});
   if (shared_)
@@ -91,6 +94,10 @@ void RequestSource::learn_upload(const model::Exchange& exchange) {
   const auto upload = std::ranges::find(uploads_seen_, request.id, &KnownUpload::id);
   if (answer.status == model::Status::kNoSuchUpload && upload != uploads_seen_.end())
     uploads_seen_.erase(upload);
+  else if (upload != uploads_seen_.end())
+    upload->can_join =
+        answer.status == model::Status::kDone && request.verb == model::Verb::kPutPart &&
+        (request.part == 1 ? request.content.length >= model::kPartBytesMin : upload->can_join);
   if (answer.status != model::Status::kDone) return;
   if (request.verb == model::Verb::kBeginUpload) {
     uploads_seen_.push_back({request.key, answer.id.value_or(""), request.checksum,

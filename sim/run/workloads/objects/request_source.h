@@ -54,6 +54,7 @@ class RequestSource {
     bool checksum = false;
     model::Sse customer_key = model::Sse::kNone;
     std::map<uint32_t, model::NamedPart> parts = {};
+    bool can_join = false;  // its first part is large, and no later request has been refused
   };
   class RequestGenerator;
 

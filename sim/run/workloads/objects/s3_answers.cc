@@ -14,6 +14,15 @@ namespace {
 using model::Status;
 using model::Verb;
 
+// A set of tags that no request has sent becomes a tag that the model does not expect.
+std::string tag_in(pugi::xml_node set) {
+  std::vector<std::pair<std::string, std::string>> tags;
+  for (const pugi::xml_node tag : set.children("Tag"))
+    tags.emplace_back(tag.child_value("Key"), tag.child_value("Value"));
+  const std::string first = tags.empty() ? "" : tags.front().second;
+  return tags == tag_set_of(first) ? first : fmt::format("{} among {} tags", first, tags.size());
+}
+
 Status status_of_code(std::string_view code, std::string_view message) {
   constexpr std::pair<std::string_view, Status> kCodes[] = {
       {"AccessDenied", Status::kDenied},
@@ -125,7 +134,7 @@ model::Answer success_in(const WireContext& context, Verb verb, const nodes::S3A
     case Verb::kComplete: return out;
     case Verb::kDelete: out.marker = headers.get("x-amz-delete-marker") == "true"; break;
     case Verb::kBeginUpload: out.id = root.child_value("UploadId"); break;
-    case Verb::kGetTag: out.tag = root.child("TagSet").child("Tag").child_value("Value"); break;
+    case Verb::kGetTag: out.tag = tag_in(root.child("TagSet")); break;
     case Verb::kGetVersioning: out.versioning = versioning_in(root.child_value("Status")); break;
     case Verb::kGetEncryption:
       out.sses = sse_set_of(sse_of_method(root.child("Rule")

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <fmt/ranges.h>
+
 #include "core/http/date.h"
 #include "core/s3/checksums/digest.h"
 #include "sim/run/workloads/objects/documents.h"
@@ -68,8 +70,10 @@ class S3RequestWriter {
   }
 
   void add_labels() {
-    if (!request_.tag.value_or("").empty())
-      out_.headers.add("x-amz-tagging", fmt::format("{}={}", model::kTagName, *request_.tag));
+    std::string tags;
+    for (const auto& [name, value] : tag_set_of(request_.tag.value_or("")))
+      tags += fmt::format("{}{}={}", tags.empty() ? "" : "&", name, value);
+    if (!tags.empty()) out_.headers.add("x-amz-tagging", tags);
     if (request_.acl != model::Acl::kPrivate) add_acl();
     if (request_.legal_hold) out_.headers.add("x-amz-object-lock-legal-hold", "ON");
     if (request_.retention.mode == model::LockMode::kNone) return;
@@ -213,8 +217,9 @@ class S3RequestWriter {
 
   void on_object() {
     add_parameter("versionId", request_.id);
-    const std::string tag =
-        xml_element("Key", model::kTagName) + xml_element("Value", request_.tag.value_or(""));
+    std::string tags;
+    for (const auto& [name, value] : tag_set_of(request_.tag.value_or("")))
+      tags += xml_element("Tag", xml_element("Key", name) + xml_element("Value", value));
     switch (request_.verb) {
       case Verb::kGetLock: out_.headers.add("x-amz-checksum-mode", "ENABLED"); [[fallthrough]];
       case Verb::kGet: add_parameter("v", "3"); return send("GET", "");
@@ -225,8 +230,7 @@ class S3RequestWriter {
       case Verb::kDelete: return send("DELETE", "");
       case Verb::kSetTag:
         if (request_.tag == "") return send("DELETE", "tagging");
-        return send("PUT", "tagging",
-                    xml_element("Tagging", xml_element("TagSet", xml_element("Tag", tag))));
+        return send("PUT", "tagging", xml_element("Tagging", xml_element("TagSet", tags)));
       case Verb::kSetAcl: add_acl(); return send("PUT", "acl");
       case Verb::kSetRetention:
         return send("PUT", "retention", xml_element("Retention", retention()));
@@ -270,10 +274,22 @@ class S3RequestWriter {
 
 }  // namespace
 
+std::vector<std::pair<std::string, std::string>> tag_set_of(const std::string& tag) {
+  std::vector<std::pair<std::string, std::string>> tags;
+  if (!tag.empty()) tags.emplace_back(model::kTagName, tag);
+  if (tag == "blue") tags.emplace_back("shade", "dark");
+  return tags;
+}
+
 void add_conditions(const model::Request& request, http::Headers& headers) {
-  const auto quoted = [](const std::string& etag) { return etag == "*" ? etag : '"' + etag + '"'; };
+  const auto quoted = [](const std::string& etags) {
+    return etags == "*" ? etags
+                        : fmt::format("\"{}\"", fmt::join(model::etags_in(etags), "\", \""));
+  };
   if (!request.if_match.empty()) headers.add("if-match", quoted(request.if_match));
   if (!request.if_none_match.empty()) headers.add("if-none-match", quoted(request.if_none_match));
+  if (request.if_length) headers.add("x-amz-if-match-size", std::to_string(*request.if_length));
+  if (request.if_ancient) headers.add("x-amz-if-match-last-modified-time", http::http_date(1));
   if (request.length) headers.add("range", fmt::format("bytes=0-{}", *request.length - 1));
 }
 

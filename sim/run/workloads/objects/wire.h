@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "nodes/gateway/import/s3_client.h"
@@ -29,7 +30,9 @@ nodes::S3Request to_rest(const WireContext& context, const model::Request& reque
                          const Buffer& bytes);
 model::Answer from_rest(const model::Request& request, const nodes::S3Answer& answer);
 
-// Adds the request's If-Match, If-None-Match and Range headers.
+// The names and values of the tags that the model's `tag` stands for: none, one or two.
+std::vector<std::pair<std::string, std::string>> tag_set_of(const std::string& tag);
+// Adds the headers of the request's conditions and range.
 void add_conditions(const model::Request& request, http::Headers& headers);
 // Adds the encryption headers. `prefix` is "x-amz-" or "x-amz-copy-source-".
 void add_encryption(model::Sse sse, std::string_view prefix, http::Headers& headers);
