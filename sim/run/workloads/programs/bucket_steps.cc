@@ -6,12 +6,14 @@
 #include <array>
 
 #include "core/namespace/api/cluster_version.h"
+#include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "sim/check/content.h"
 #include "sim/run/workloads/backup/backup_site.h"
+#include "sim/run/workloads/objects/object_calls.h"
 #include "sim/run/workloads/pause.h"
 #include "sim/run/workloads/programs/restore_step.h"
 
@@ -77,6 +79,7 @@ class BucketSteps final : public StepFamily {
 
   // Few contents and one time, so that only the bytes tell two files apart.
   ProgramCall put(std::string key) {
+    if (random_.chance(1, 4)) co_return co_await put_in_parts(key);
     const size_t size = program_.any_of(std::array<size_t, 5>{0, 100, 100, 100, 9000});
     nodes::MemorySource source(make_bytes(size, random_.below(12) | uint64_t{7} << 60));
     nodes::PutOptions options{.modified = WallTime{1'700'000'000'000'000'000},
@@ -85,6 +88,31 @@ class BucketSteps final : public StepFamily {
     if (random_.chance(2, 3))
       options.object = [&] { return metadata::ObjectWrite{{{name_}, key}}; };
     co_return co_await ignore_answer(client_.put(top_ + '/' + key, source, options));
+  }
+
+  // Each part is encrypted by itself, and a restore must bring back the borders between them.
+  ProgramCall put_in_parts(std::string key) {
+    const metadata::ObjectName name{{name_}, key};
+    CO_TRY(begun,
+           co_await change_object(client_, metadata::BeginMultipart{name, {}, random_.next()}));
+    metadata::CompleteMultipart completion{.to = {.name = name, .upload = begun.version}};
+    const size_t size = random_.chance(1, 2) ? 100 : 5000;
+    for (const uint32_t part : {1, 2}) {
+      nodes::MemorySource source(make_bytes(size, random_.next()));
+      nodes::PutOptions options{.in_blocks = true};
+      options.encryption.customer_key = kBucketCustomerKey;
+      options.object = [&] {
+        return metadata::ObjectWrite{.name = name, .upload = begun.version, .part = part};
+      };
+      CO_TRY_VOID(co_await client_.put(top_ + '/' + key, source, options));
+    }
+    const metadata::PartsQuery query{.name = name, .upload = begun.version, .limit = 2};
+    CO_TRY(listed, co_await client_.ask_objects<metadata::PartListing>(query));
+    for (const metadata::UploadedPart& part : listed.parts) {
+      completion.parts.push_back({part.number, part.file});
+      completion.length += part.length;
+    }
+    co_return co_await ignore_answer(change_object(client_, std::move(completion)));
   }
 
   metadata::Operation any_operation(const metadata::KeyListing& listing) {
@@ -143,6 +171,8 @@ class BucketSteps final : public StepFamily {
     std::map<InodeId, std::string> first_names;
     for (const auto& [path, entry] : names.entries) {
       const std::string name = path.substr(top.size());
+      // Unfinished uploads are neither saved nor restored.
+      if (name.starts_with(fmt::format("/{}", metadata::kUploads))) continue;
       found[name] =
           fmt::format("{}, at {}, {} bytes of holes, the same as {:?}", entry.describe(),
                       entry.modified.value_or(WallTime()).nanoseconds, entry.hole_bytes.value_or(0),

@@ -7,6 +7,7 @@
 #include "nodes/client/put/staged_bytes.h"
 #include "nodes/transport/appender.h"
 #include "nodes/transport/session.h"
+#include "sim/check/content.h"
 #include "sim/run/workloads/programs/program.h"
 
 namespace dogfs::sim {
@@ -19,10 +20,19 @@ class FileSteps final : public StepFamily {
     program.add_step(24, [this] { return put(); }, kChange);
     program.add_step(7, [this] { return copy(); }, kChange);
     program.add_step(7, [this] { return append(); }, kChange);
+    program.add_step(2, [this] { return create_log(); }, kChange);
     program.add_step(7, [this] { return truncate(); }, kChange);
     program.add_step(3, [this] { return concatenate(); }, kChange);
     if (program.has_inodes) program.add_step(9, [this] { return overwrite(); }, kChange);
     program.favour(Drill::kOpenBlock, 300, [this] { return append(); }, kChange);
+  }
+
+  Task<> finish() override {
+    if (!program_.is_alone || !random_.chance(1, 5)) co_return;
+    const std::string directory = fmt::format("/scratch-{}", random_.next());
+    co_await program_.attempt({"put of equal blocks"}, put_equal_blocks(directory));
+    (void)co_await program_.run.errors.watch(
+        "the removal of equal blocks", client_.remove(directory, true, true), Code::kNotFound);
   }
 
  private:
@@ -86,6 +96,24 @@ class FileSteps final : public StepFamily {
     if (!file.modified) program_.check_date(path, *made.modified, began);
   }
 
+  // Once a block was known, the client asks for several at once. Such a file would make every copy
+  // of the model slow, so it stays outside the program's tree.
+  ProgramCall put_equal_blocks(std::string directory) {
+    const std::string block(make_bytes(limits::kMiB, random_.next()).text());
+    const std::string bytes = block + block + block + program_.any_bytes() + '!';
+    CO_TRY_VOID(co_await client_.make_directory(directory, true, program_.any_policy()));
+    CO_TRY_VOID(co_await client_.set_layout(
+        directory, {.block_bytes = block.size(), .content_mode = metadata::ContentMode::kDedup},
+        false));
+    nodes::MemorySource source(bytes);
+    CO_TRY_VOID(co_await client_.put(directory + "/file", source, {}));
+    nodes::MemorySink sink;
+    CO_TRY_VOID(co_await client_.get(directory + "/file", sink, {}));
+    if (sink.bytes != bytes)
+      program_.report(Oracle::kFileRules, "a file of equal blocks is read with other bytes");
+    co_return Result<void>();
+  }
+
   Task<> copy() {
     metadata::Copy copy{.from = program_.any_file(), .to = program_.any_target()};
     const ProgramEntry* source = tree_.find(copy.from);
@@ -139,6 +167,33 @@ class FileSteps final : public StepFamily {
   Task<bool> seal(std::string path) {
     return program_.insist(
         [this, path] { return client_.close_appends(tree_.find(path)->stored.file); });
+  }
+
+  ProgramCall seal_if_made(std::string path) {
+    const auto found = co_await client_.attributes(path);
+    if (!found && found.error().is(Code::kNotFound)) co_return Result<void>();
+    CO_TRY_VOID(found);
+    co_return co_await client_.close_appends({found->home, found->id});
+  }
+
+  // An appender makes a missing file, with the attributes of its options.
+  Task<> create_log() {
+    const std::string path = program_.any_target();
+    if (tree_.entries.contains(path) || !tree_.has_directory(directory_above(path)) ||
+        tree_.encrypts(path))
+      co_return;
+    Prediction prediction{"creation of the log " + path};
+    for (const ProgramEntry* above : tree_.above(path))
+      prediction.may_fail_if(above->settings.quota != metadata::Quota(), Code::kNoSpace);
+    ProgramTree after = tree_;
+    ProgramEntry& file = after.entries[path] = {.kind = ProgramEntry::Kind::kFile};
+    const nodes::AppendOptions options{.attributes = generate_attributes(file)};
+    file.derives_rights = file.attributes.mode > 0777;  // a writer clears the set-ID bits
+    file.losses = tree_.inherited_policy(path).parity_shards();
+    const CallEnd end =
+        co_await program_.attempt(prediction, ignore_answer(client_.open_append(path, options)));
+    if (co_await program_.insist([&] { return seal_if_made(path); }))
+      co_await program_.conclude(prediction, std::move(after), path, end);
   }
 
   // A record of unknown outcome may show up until its block is sealed.

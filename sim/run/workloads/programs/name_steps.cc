@@ -321,6 +321,14 @@ class NameSteps final : public StepFamily {
         entry.kind = ProgramEntry::Kind::kSpecial;
         entry.bytes = fmt::format("{} {}", file_type_name(create.type), create.device);
       }
+      if (random_.chance(1, 2)) {
+        create.attributes = program_.any_attributes(false);
+        if (entry.kind == ProgramEntry::Kind::kSymlink) {
+          create.attributes.mode = 0777;
+          create.attributes.protection.acl = {};
+        }
+        entry.attributes = create.attributes;
+      }
       operation = create;
     }
     co_await program_.change(prediction, std::move(after), path, program_.execute(operation));

@@ -225,7 +225,9 @@ metadata::InodeAttributes Program::any_attributes(bool of_directory) {
   const metadata::PosixAcl acl{{{kUser, "eve", any_of(std::array{0U, 7U})}, {kOwningGroup, "", 5}}};
   if (random.chance(1, 3)) drawn.protection.acl = acl;
   if (of_directory && random.chance(1, 3)) drawn.protection.default_acl = complete_acl(acl, 0750);
-  if (random.chance(1, 4)) drawn.protection.security = {{"selinux", drawn.group}};
+  if (random.chance(1, 2)) drawn.protection.security = {{"selinux", drawn.group}};
+  if (!drawn.protection.security.empty() && random.chance(3, 4))
+    drawn.protection.change_security({"ima", drawn.owner});
   return drawn;
 }
 

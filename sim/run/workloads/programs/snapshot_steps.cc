@@ -17,8 +17,9 @@ class SnapshotSteps final : public StepFamily, nodes::RowSink {
   explicit SnapshotSteps(Program& program) : program_(program) {
     program.early_deletions.emplace_back([this] { return remove_protected(); });
     program.add_step(7, [this] { return create(); }, Program::StepKind::kChange);
-    for (const auto step : {&SnapshotSteps::restore, &SnapshotSteps::restore, &SnapshotSteps::read,
-                            &SnapshotSteps::diff, &SnapshotSteps::copy_out})
+    for (const auto step :
+         {&SnapshotSteps::restore, &SnapshotSteps::restore, &SnapshotSteps::read,
+          &SnapshotSteps::diff, &SnapshotSteps::copy_out, &SnapshotSteps::copy_out})
       program.add_step(3, [this, step] {
         return kept_.empty() ? create() : (this->*step)(program_.any_of(kept_).first);
       });
@@ -196,10 +197,10 @@ class SnapshotSteps final : public StepFamily, nodes::RowSink {
 
   Task<> copy_out(Number number) {
     const PromisedSnapshot& kept = kept_.at(number);
-    const nodes::SnapshotCopy copy{.snapshot = number,
-                                   .from = program_.any_of(kept.tree.below(kept.path)),
-                                   .to = program_.any_target(),
-                                   .overwrite = random_.chance(2, 3)};
+    nodes::SnapshotCopy copy{.snapshot = number,
+                             .from = program_.any_of(kept.tree.below(kept.path)),
+                             .to = program_.any_target(),
+                             .overwrite = random_.chance(2, 3)};
     if (!kept.tree.has_file(copy.from)) co_return;
     ProgramTree after = program_.tree;
     Prediction prediction{
@@ -212,6 +213,10 @@ class SnapshotSteps final : public StepFamily, nodes::RowSink {
     file.is_new = true;
     file.hole_bytes.reset();
     file.derives_rights = !file.attributes.protection.security.empty();
+    if (random_.chance(1, 2)) {
+      copy.attributes = file.attributes = program_.any_attributes(false);
+      file.derives_rights = false;
+    }
     file.losses = after.inherited_policy(copy.to).parity_shards();
     co_await program_.change(prediction, std::move(after), copy.to,
                              ignore_answer(nodes::copy_from_snapshot(client_, copy)));
