@@ -55,9 +55,20 @@ SystemCall<> Programs::make_guarded() {
   made.inode = entry.stat.inode;
 
   CO_TRY(node, co_await kernel_.look_up(directory, kGuardedName));
-  if (random_.chance(1, 3)) {
+  if (random_.chance(1, 2)) {
+    // A caller outside the file's group clears the set-group-ID bit by setting an ACL.
+    mount::Caller caller;
+    if (random_.chance(2, 3)) {
+      CO_TRY_VOID(co_await kernel_.set_stat(node, {.mode = 02000 | made.acl.mode()}));
+      caller = {.uid = SimulatedAccounts::kUserId, .gid = SimulatedAccounts::kUserId};
+    }
     made.acl = random_acl(random_);
-    CO_TRY_VOID(co_await files.set_xattr(node->number, kAccessAclXattr, made.acl.xattr(), {}));
+    CO_TRY_VOID(
+        co_await files.set_xattr(node->number, kAccessAclXattr, made.acl.xattr(), {}, caller));
+    CO_TRY(stat, co_await files.stat(node->number));
+    if (stat.mode != made.acl.mode())
+      record_.violations.add(Oracle::kPosixModel, "on mount {} an ACL gives file {} the mode {:o}",
+                             traits_.mount, made.inode, stat.mode);
   }
   if (random_.chance(1, 3)) {
     made.acl = made.acl.after_chmod(static_cast<uint32_t>(random_.below(01000)));
