@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <type_traits>
 #include <utility>
@@ -20,49 +21,72 @@
 namespace dogfs::sim {
 namespace {
 
-// "No workload does this yet" is no excuse.
-constexpr std::pair<std::string_view, std::string_view> kGapExcuses[] = {
-    {"committed.move_packed", "only chunk servers of earlier releases send it"},
-    {"committed.hold_file.opening", "the leader checks and strips it before it logs the request"},
+// Excuses the figure "PLACE.MEMBER" for each of the places and each of the members. A place that
+// begins with an operation omits "committed.".
+struct GapExcuse {
+  std::string_view places;  // words with spaces between them, as are the members
+  std::string_view members;
+  std::string_view reason;
 };
 
-// The ends of nested figures that the workloads miss in some requests. Each campaign names them,
-// but they do not fail it. Teach a workload to reach one, and remove it; never add one.
-constexpr std::string_view kOpenGapEnds[] = {"protection.default_acl",
-                                             "protection.security.several",
-                                             "protection.clears_set_group_id",
-                                             "attributes.protection",
-                                             "attributes.accessed",
-                                             "labels.several",
-                                             "conditions.match.several",
-                                             "conditions.none_match.several",
-                                             "conditions.modified",
-                                             "conditions.length",
-                                             "conditions.only_version",
-                                             "conditions.noncurrent_since",
-                                             "image.customer_segments.several",
-                                             "image.quota",
-                                             "image.names_modified",
-                                             "image.is_directory",
-                                             "image.content_mode",
-                                             "image.cell_bytes",
-                                             "image.block_bytes",
-                                             "image.holes.several",
-                                             "restored.donor",
-                                             "restored.several",
-                                             "name.judged",
-                                             "keep.unversioned",
-                                             "holds.several",
-                                             "holds.yields",
-                                             "begin.keep_until",
-                                             "create.keep_until",
-                                             "use_blocks.blocks.several",
-                                             "regain_locks.former.several",
-                                             "complete_multipart.parts.several",
-                                             "begin_conversion.avoid.several",
-                                             "orphan_order.needed",
-                                             "held_block.referred",
-                                             "deletion_order.done"};
+constexpr std::string_view kRestoringRequests = "copy_from_snapshot publish put_inline put_packed";
+
+// "No workload does this yet" is no excuse.
+constexpr GapExcuse kGapExcuses[] = {
+    {"committed", "move_packed", "only chunk servers of earlier releases send it"},
+    {"hold_file", "opening", "the leader checks and strips it before it logs the request"},
+    {"complete_multipart.to copy_object.to publish.object put_inline.object put_packed.object "
+     "start_upload.object",
+     "conditions.length conditions.modified conditions.noncurrent_since conditions.only_version",
+     "only deletions have these conditions"},
+    {"copy copy_from_snapshot create_entry open_append publish put_inline put_packed",
+     "attributes.protection.default_acl",
+     "no file has a default ACL, and a new directory inherits it or gets it by a later request"},
+    {kRestoringRequests,
+     "restored.image.attributes.protection.default_acl restored.image.block_bytes "
+     "restored.image.cell_bytes restored.image.content_mode restored.image.is_directory "
+     "restored.image.names_modified restored.image.quota",
+     "only the image of a directory has this, and the request makes a file"},
+    {kRestoringRequests, "restored.several", "the list has at most one element"},
+    {"copy_from_snapshot", "restored.donor", "only the restore of a backup looks for donors"},
+    {"copy_from_snapshot", "restored.image.holes.several",
+     "the holes come with the shared pieces, and the image must name none"},
+    {"set_attributes", "protection.clears_set_group_id",
+     "only a mount sets it, and sends write_inode"},
+    {"write_inode", "change.protection.security.several",
+     "a mount sends each extended attribute by itself"},
+    {"begin_conversion", "avoid.several", "chunk servers always send an empty list"},
+    {"step_tree_snapshots", "begin.holds.several begin.holds.yields begin.keep_until",
+     "a begun snapshot has only its number, name and path"},
+    {"step_tree_snapshots", "create.keep_until",
+     "only schedules and exports create snapshots by this request, and give no date"},
+    {"stale", "held_block.referred",
+     "a block that gets a referrer is no longer held, which the clause before this notices"},
+};
+
+// Users can cause these, but too few seeds do. Each campaign names those that it misses, and does
+// not fail for them. Teach a workload to reach one, and remove it; never add one.
+constexpr std::string_view kOpenGaps[] = {
+    "committed.publish.restored.donor",
+    "committed.regain_locks.former.several",
+    "stale.deletion_order.done",
+    "stale.orphan_order.needed",
+};
+
+std::string_view excuse_for(std::string_view figure) {
+  if (std::ranges::count(kOpenGaps, figure) > 0) return "known and still open";
+  constexpr std::string_view kCommitted = "committed.";
+  const std::string_view inner =
+      figure.substr(figure.starts_with(kCommitted) ? kCommitted.size() : 0);
+  for (const auto& [places, members, reason] : kGapExcuses)
+    for (const auto place : std::views::split(places, ' '))
+      for (const auto member : std::views::split(members, ' ')) {
+        const std::string excused =
+            fmt::format("{}.{}", std::string_view(place), std::string_view(member));
+        if (excused == figure || excused == inner) return reason;
+      }
+  return {};
+}
 
 // Walks a message by its describe(), and reports each flag, each optional member and each list.
 class MemberWalk {
@@ -183,11 +207,7 @@ std::vector<CoverageGap> find_gaps(const Tally& figures) {
   std::vector<CoverageGap> gaps;
   const auto demand = [&](const std::string& figure) {
     if (figures.contains(figure)) return true;
-    gaps.push_back({figure, {}});
-    if (std::ranges::any_of(kOpenGapEnds, [&](auto end) { return figure.ends_with(end); }))
-      gaps.back().excuse = "known and still open";
-    for (const auto& [excused, reason] : kGapExcuses)
-      if (excused == figure) gaps.back().excuse = reason;
+    gaps.push_back({figure, excuse_for(figure)});
     return false;
   };
   // The members below a gap are no gaps of their own.
