@@ -147,6 +147,7 @@ void Evaluation::remove() {
   need_to_compare(version, request_.id.empty() ? "s3:GetObject" : "s3:GetObjectVersion");
   if (version != nullptr) {
     check_etag(*version, request_.if_match, true, Status::kConditionFailed);
+    check_etag(*version, request_.if_none_match, false, Status::kConditionFailed);
     const uint64_t length = version->bytes.length();
     refuse_if(request_.if_length.value_or(length) != length || request_.if_ancient,
               Status::kConditionFailed);

@@ -423,6 +423,8 @@ class RequestSource::RequestGenerator {
     request_.may_lack_path = has_keys_below(request_.key) || verb == Verb::kConcatenate ||
                              (makes && request_.key.contains('/'));
     if (makes && one_in(5)) request_.if_none_match = "*";
+    if (rest && verb == Verb::kDelete && one_in(2))
+      request_.if_none_match = etag_list(one_in(3) ? known_etag() : std::string(32, 'f'));
     if (verb == Verb::kPut) fill(size());
     if (verb == Verb::kOpenAppend) fill(random_.between(1, 500));
     if (verb == Verb::kTruncate) request_.length = random_.between(1, 600);
