@@ -24,6 +24,9 @@
 
 namespace dogfs::nodes {
 
+// A fact that no policy sees: If-None-Match names an ETag. Policies see that header only as "*".
+inline constexpr std::string_view kExcludesEtagFact = "dogfs:excludes-etag";
+
 // The condition keys that every HTTP request has.
 AccessFacts http_facts(const HttpRequest& request);
 

@@ -189,7 +189,10 @@ void Evaluation::check_etag(const Version& object, const std::string& etag, bool
 
 // A change that names an ETag needs the right to read the object.
 void Evaluation::need_to_compare(const Version* object, std::string_view action) {
-  if (request_.if_match.empty() || request_.if_match == "*") return;
+  const auto names_etag = [](const std::string& header) {
+    return !header.empty() && header != "*";
+  };
+  if (!names_etag(request_.if_match) && !names_etag(request_.if_none_match)) return;
   if (object != nullptr && !object->marker) return require_right(action, object);
   may_refuse_if(request_.who != Requester::kRoot, Status::kDenied);
 }
