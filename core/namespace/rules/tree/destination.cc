@@ -1,6 +1,10 @@
 #include "core/namespace/rules/tree/destination.h"
 
+#include <algorithm>
+#include <vector>
+
 #include "core/namespace/api/objects/key_path.h"
+#include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/rules/blocks/known_blocks.h"
 #include "core/namespace/rules/encryption/rewrites.h"
@@ -19,6 +23,24 @@
 #include "core/namespace/store/hidden_names.h"
 
 namespace dogfs::metadata {
+namespace {
+
+// From this cluster version on, the directories of a moved or completed object need room, too.
+constexpr uint32_t kKeyDirectoriesVersion = 20;
+
+// Divides what an object and its new directories take. Only the entries that leave `from` are
+// moved: the source, or a multipart upload with its parts. The others are new under every quota.
+std::vector<Move> moves_to_key(const Tables& tables, InodeId from, const Use& more) {
+  if (more.entries == 1 || !any_quota(tables) ||
+      !has_cluster_version(tables, kKeyDirectoriesVersion))
+    return {{from, more}};
+  const bool is_upload = has_label(tables.directory(from)->attributes.labels, kUploadLabel);
+  const uint64_t moved = std::min(more.entries, 1 + (is_upload ? tables.use(from).entries : 0));
+  return {{from, {.bytes = more.bytes, .entries = moved}},
+          {InodeId(), {.entries = more.entries - moved}}};
+}
+
+}  // namespace
 
 Result<Destination> Destination::find(const Tables& tables, const EntryContext& entry,
                                       const PlaceWanted& wanted, const std::optional<Keep>& keep,
@@ -173,8 +195,8 @@ Result<> Destination::check_growth(const Tables& tables, const EntryContext& ent
   const Use more{.bytes = length, .entries = 1 + key_->names.size() - key_->directories.size()};
   if (!from)
     return check_quota(tables, key_->deepest_live_directory(), {.more = more, .less = *lost});
-  return check_quota_of_moves(tables, {{from, more}}, key_->deepest_live_directory(),
-                              lost.value_or(Use()));
+  const auto moves = part_ ? std::vector<Move>{{from, more}} : moves_to_key(tables, from, more);
+  return check_quota_of_moves(tables, moves, key_->deepest_live_directory(), lost.value_or(Use()));
 }
 
 Result<> Destination::prepare(Tables& tables, const EntryContext& entry) {
