@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/client/memory_stream.h"
+#include "sim/run/workloads/appends/repeated_record.h"
 
 namespace dogfs::sim {
 namespace {
@@ -87,10 +88,42 @@ Task<Result<std::string>> JudgedAppends::read_into(std::vector<AppendedRead>& re
   co_return std::move(sink.bytes);
 }
 
-Task<> JudgedAppends::check(Env& env, nodes::Client& client, std::string path) {
+// A primary takes up a record beside an uncommitted entry only if 256 KiB are waiting.
+Task<> JudgedAppends::append_repeatedly(Env& env, nodes::Client& client, std::string path) {
+  const RecordName name{0, ++last_number_};
+  const uint64_t size = kRecordBytesMin + (env.random().chance(2, 3) ? 256 * limits::kKiB : 0);
+  const size_t index = history_.appends.size();
+  history_.appends.push_back(
+      {.path = path, .name = name, .outcome = Outcome::kUnknown, .began = run_.machines.now()});
+  const auto stored = [&](metadata::FileHandle file, uint64_t offset) {
+    run_.simulation->census.appended(file, offset + size);
+    AppendedOperation& told = history_.appends[index];
+    if (told.outcome == Outcome::kDone) {
+      ++repetitions_;
+      if (offset != told.offset)
+        run_.violations.add(Oracle::kExactlyOnce, "a repeated record lies at {} and at {} of {}",
+                            told.offset, offset, told.path);
+      return;
+    }
+    told.outcome = Outcome::kDone;
+    told.offset = offset;
+  };
+  co_await send_repeatedly(client, path, make_record(name, size), stored);
+  history_.appends[index].ended = run_.machines.now();
+}
+
+Task<> JudgedAppends::insist_on_append(Env& env, nodes::Client& client, std::string path) {
   for (bool done = false; !done; co_await env.sleep(kAppendPause)) {
     auto appender = co_await client.open_append(path, {});
     if (appender) done = (co_await append(**appender, {}, path, kRecordBytesMin)).has_value();
+  }
+}
+
+Task<> JudgedAppends::check(Env& env, nodes::Client& client, std::string path) {
+  co_await insist_on_append(env, client, path);
+  if (run_.simulation != nullptr && run_.scenario.within_budget) {
+    co_await append_repeatedly(env, client, path);
+    co_await insist_on_append(env, client, path);  // seals a block that the record has closed
   }
   for (;; co_await env.sleep(kAppendPause)) {
     const auto bytes = co_await read_into(last_reads_, client, {}, path);
@@ -110,6 +143,7 @@ void JudgedAppends::find_violations(bool checked) {
 
 void JudgedAppends::count(Tally& tally) const {
   tally["appends"] = history_.done();
+  tally["appends_repeated"] += repetitions_;
   tally["append_reads"] = history_.reads.size();
   for (const AppendedOperation& append : history_.appends)
     tally["appends_unknown"] += append.outcome == Outcome::kUnknown ? 1 : 0;

@@ -38,7 +38,8 @@ class JudgedAppends {
                                 uint64_t size);
   // Returns the file's bytes. kNotFound is judged as an empty file.
   Task<Result<std::string>> read(nodes::Client& client, Caller caller, std::string path);
-  // For the healed cluster: insists on one more append, and then on the file's last read.
+  // For the healed cluster: insists on one more append, and then on the file's last read. In a
+  // randomised run it also sends a record several times at once.
   Task<> check(Env& env, nodes::Client& client, std::string path);
 
   // `checked`: check() has ended for every file.
@@ -46,6 +47,8 @@ class JudgedAppends {
   void count(Tally& tally) const;
 
  private:
+  Task<> insist_on_append(Env& env, nodes::Client& client, std::string path);
+  Task<> append_repeatedly(Env& env, nodes::Client& client, std::string path);
   Task<Result<std::string>> read_into(std::vector<AppendedRead>& reads, nodes::Client& client,
                                       Caller caller, std::string path);
   // Logs a request that needs the end of the file, unless that end is stranded.
@@ -56,6 +59,7 @@ class JudgedAppends {
   AppendHistory history_;
   std::vector<AppendedRead> last_reads_;
   uint64_t last_number_ = 0;
+  uint64_t repetitions_ = 0;  // acknowledged
   StrandedFiles stranded_{run_, [] { return std::vector<std::string>{kDirectory}; }};
 };
 
