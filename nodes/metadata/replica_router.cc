@@ -193,16 +193,19 @@ Task<Result<rpc::Reply>> ReplicaRouter::call_group(rpc::Call call) {
   GroupReplica* replica = find(metadata::Route{group, {}, 0});
   if (replica == nullptr) co_return shared_.directory.redirect(group, nullptr);
   const RaftHost& host = replica->group.host();
-  if (!replica->read_server.serves(request.has_stale_read()))
-    co_return shared_.directory.redirect(group, &host);
+  // A server begins such a call with itself, and then only follows redirects. So it must name
+  // another server also when it hears of no leader, or a single cut link would end its search.
+  const auto redirect = [&] {
+    return shared_.directory.redirect(group, host.core().leader().node ? &host : nullptr);
+  };
+  if (!replica->read_server.serves(request.has_stale_read())) co_return redirect();
   if (request.has_news() && replica == root_) {
     proto::GroupNews news;
     CO_TRY_VOID(from_wire(request.news(), news));
     co_return leader_reply(host.applied(), to_wire(status_report_handler_(news)));
   }
   auto body = co_await replica->answer(std::move(request));
-  if (!body && body.error().is(Code::kNotLeader))
-    co_return shared_.directory.redirect(group, &host);
+  if (!body && body.error().is(Code::kNotLeader)) co_return redirect();
   if (!body) co_return fail(std::move(body).error());
   co_return leader_reply(host.applied(), *body);
 }
