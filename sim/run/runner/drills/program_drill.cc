@@ -2,6 +2,7 @@
 
 #include "nodes/chunk/chunk_node.h"
 #include "nodes/metadata/metadata_node.h"
+#include "nodes/metadata/state/memory_gauge.h"
 #include "sim/run/cluster/usability_watch.h"
 #include "sim/run/runner/drills/drill.h"
 #include "sim/run/runner/drills/drill_fixture.h"
@@ -76,14 +77,25 @@ Task<> perform_drilled_program(OperatorClients clients, RunContext run, Tally& t
   co_await program.perform(20ms, [&] { return tally["program_steps"] >= steps; });
 }
 
+constexpr uint64_t kLittleMemoryBytes = 256 * limits::kKiB;
+
+// The logs must never fill a small memory. The rows of a long program rightly can, and its model
+// does not know the refusals that follow; memory_drill.cc tests those.
+bool have_outgrown_memory(const MergedLog& log) {
+  uint64_t bytes = 0;
+  for (const metadata::Tables* group : log.tables()) bytes += nodes::MemoryGauge::bytes_of(*group);
+  return bytes * 100 >= kLittleMemoryBytes * limits::kMemoryHighPercent;
+}
+
 }  // namespace
 
 RunResult run_program_drill(uint64_t seed, Drill drill, bool secure, const RunOptions& options) {
   Random random = Random(seed).fork("program drill");
   const Scenario scenario = generate_program_scenario(random, drill, secure);
   Cluster::Tuning tuning;
-  if (random.chance(1, 4))
-    tuning.metadata = [](auto& server) { server.memory_limit_bytes = 256 * limits::kKiB; };
+  const bool has_little_memory = random.chance(1, 4);
+  if (has_little_memory)
+    tuning.metadata = [](auto& server) { server.memory_limit_bytes = kLittleMemoryBytes; };
   std::map<Address, Address> published;
   const std::vector<size_t> machines = generate_machines(random, scenario);
   tuning.chunk = [&](uint32_t number, nodes::ChunkNodeOptions& server, HostOptions& host) {
@@ -108,7 +120,13 @@ RunResult run_program_drill(uint64_t seed, Drill drill, bool secure, const RunOp
     return perform_drilled_program(clients, run, fixture.tally(), machines);
   });
   while (fixture.violations().empty() && !fixture.tally().contains("programs_alone")) {
-    fixture.world().run_for(2s);
+    for (int look = 0; look < 20; ++look) {
+      fixture.world().run_for(100ms);
+      if (!has_little_memory || !have_outgrown_memory(census.log())) continue;
+      ++fixture.tally()["programs_outgrew_memory"];
+      fixture.world().host("program").crash();
+      return fixture.result();
+    }
     census.look(fixture.world().now());
     census.log().snapshots().check(census.log().tables());
     if (fixture.world().now() > Instant(kProgramEndsWithin))
