@@ -1,6 +1,7 @@
 #include "tools/sim/campaign/campaign_report.h"
 
 #include <algorithm>
+#include <map>
 #include <span>
 
 #include <fmt/ranges.h>
@@ -92,11 +93,19 @@ void report_group(Output& output, SelectedRun subject, const FailureGroup& group
 // Returns how many gaps fail the campaign.
 size_t report_gaps(Output& output, const Totals& totals) {
   size_t unexcused = 0;
+  std::map<std::string, std::vector<std::string>> excused;  // by the reason
   for (const auto& [figure, excuse] : sim::find_gaps(totals.figures)) {
     unexcused += excuse.empty() ? 1 : 0;
     output.object({{"type", "gap"}, {"figure", figure}, {"excuse", excuse}});
-    output.line(
-        fmt::format("never met: {}{}{}", figure, excuse.empty() ? "" : "; excused: ", excuse));
+    if (excuse.empty())
+      output.line("never met: " + figure);
+    else
+      excused[std::string(excuse)].push_back(figure);
+  }
+  for (const auto& [excuse, figures] : excused) {
+    const std::string more =
+        figures.size() > 1 ? fmt::format(" and {} more", figures.size() - 1) : "";
+    output.line(fmt::format("never met: {}{}; excused: {}", figures.front(), more, excuse));
   }
   if (unexcused > 0)
     output.line(fmt::format("{} without an excuse; such a gap fails a campaign of {} seeds or more",

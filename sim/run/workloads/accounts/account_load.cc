@@ -45,7 +45,10 @@ WorkloadKind accounts_workload() {
   return {.name = "the trials of accounts",
           .is_in = has_account_trials,
           .make = make_workload<AccountLoad>,
-          .verifies = "the trials of accounts had ended"};
+          .verifies = "the trials of accounts had ended",
+          .floors = {{"accounts.sessions", 290, 8},
+                     {"accounts.returns_to_allow", 172},
+                     {"accounts.refusals", 290, 3}}};
 }
 
 }  // namespace dogfs::sim

@@ -143,7 +143,11 @@ WorkloadKind append_workload() {
           .draw = draw_append_load,
           .weight = 7,
           .figures = {"appends", "append_reads"},
-          .floors = {{"appends", 174, 70}, {"append_reads", 174, 9}, {"appends_unknown", 11}}};
+          .floors = {{"appends", 174, 70},
+                     {"append_reads", 174, 9},
+                     {"appends_unknown", 11},
+                     {"appends_repeated", 192},
+                     {"census_records", 187, 70}}};
 }
 
 }  // namespace dogfs::sim

@@ -49,7 +49,13 @@ class TrialLoad final : public WorkloadRun {
 WorkloadKind trials_workload() {
   return {.name = "the direct trials",
           .is_in = [](const Scenario& scenario) { return scenario.within_budget; },
-          .make = make_workload<TrialLoad>};
+          .make = make_workload<TrialLoad>,
+          .floors = {{"trials.events", 635, 100},
+                     {"trials.quota_refusals", 635, 10},
+                     {"trials.partial_expiries", 527, 2},
+                     {"trials.plain_moves_refused", 539, 2},
+                     {"trials.locks", 635, 200},
+                     {"trials.continued_pages", 631, 40}}};
 }
 
 }  // namespace dogfs::sim
