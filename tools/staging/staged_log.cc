@@ -43,6 +43,8 @@ Result<StagedLog> replay(const std::vector<raft::Entry>& entries, LogIndex commi
     }
     TRY(command, proto::decode_command(entry.payload.text()));
     auto response = state.apply(entry.index, command);
+    // A request that waits for the recall of a lease comes again, and has changed nothing so far.
+    if (response && std::holds_alternative<metadata::Unfinished>(*response)) continue;
     log.commands.push_back({entry.index, std::move(command), std::move(response)});
     log.commands.back().cluster_version = state.tables().settings().settings.cluster_version;
   }

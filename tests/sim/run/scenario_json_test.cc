@@ -446,7 +446,7 @@ json with_all_steps() {
     {"list": "/"}, {"mkdir": "/d"}, {"rename": "/a", "to": "/b"}, {"copy": "/b", "to": "/a"},
     {"remove": "/b"}, {"open": "/a"}, {"read": "/a"}, {"snapshot": "/", "name": "s"},
     {"admin": "drain", "node": "shard-1.2:/a"}, {"wait": "repair"}, {"heal": "all"},
-    {"append": "/appended/log", "size": "1KiB"}, {"reset": 1},
+    {"append": "/appended/log", "size": "1KiB"}, {"cat": "/a"}, {"reset": 1},
     {"kill": "meta-1", "point": {"node": "meta-1", "to": "meta-2", "event": "vote", "nth": 2}}])");
   file["explore_from"] = "1s";
   for (const json& fault : file.at("faults")) file["steps"].push_back(fault);
