@@ -11,6 +11,7 @@ namespace {
 
 std::vector<NodeId> nodes(const PlacedBlock& block) {
   std::vector<NodeId> out;
+  out.reserve(block.shards.size());
   for (const auto& shard : block.shards) out.push_back(shard.node);
   return out;
 }
@@ -105,14 +106,14 @@ TEST_CASE("nothing that a row still needs is ever ordered deleted or forgotten")
   const auto begun = std::get<ConversionBegun>(*fs.begin(id, 1));
   const auto before = fs.machine.tables().block(id);
   const auto try_all = [&] {
-    (void)fs.lead(OrderDeletion{
+    std::ignore = fs.lead(OrderDeletion{
         .blocks = {id},
         .former = {
             {id, Generation(0)}, {id, Generation(1)}, {id, Generation(2)}, {id, Generation(3)}}});
     for (uint32_t node = 1; node <= 6; ++node) {
       for (uint64_t generation = 0; generation <= 3; ++generation) {
         for (uint32_t index = 0; index < 6; ++index) {
-          (void)fs.lead(AckDeleted{
+          std::ignore = fs.lead(AckDeleted{
               .node = NodeId(node),
               .shards = {{.block = id, .index = index, .generation = Generation(generation)}}});
         }

@@ -43,6 +43,7 @@ class TrashTrial {
   Result<> compare() {
     std::vector<std::string> expected;
     std::vector<std::string> found;
+    expected.reserve(live_.size() + trash_.size());
     for (const auto& [path, content] : live_) expected.push_back(path);
     for (const Removed& entry : trash_) expected.push_back(text_of(entry.path, entry.at));
     for (const char* directory : kDirectories) {
@@ -133,7 +134,8 @@ class TrashTrial {
 
   Result<> remove() {
     if (live_.empty()) return {};
-    const auto [path, content] = *std::next(live_.begin(), random_.below(live_.size()));
+    const auto [path, content] =
+        *std::next(live_.begin(), static_cast<ptrdiff_t>(random_.below(live_.size())));
     const std::string user = draw_user();
     const metadata::Remove removal{
         .path = path, .recursive = true, .forever = random_.chance(1, 8)};
@@ -177,7 +179,8 @@ class TrashTrial {
 
   Result<> restore() {
     if (trash_.empty()) return {};
-    const auto entry = std::next(trash_.begin(), random_.below(trash_.size()));
+    const auto entry =
+        std::next(trash_.begin(), static_cast<ptrdiff_t>(random_.below(trash_.size())));
     TRY(listed, list(kTrash));
     const auto named = std::ranges::find_if(listed, [&](const metadata::ListEntry& each) {
       return each.attributes.removed && each.attributes.removed->at == entry->at;

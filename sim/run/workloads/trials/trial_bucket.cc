@@ -33,7 +33,8 @@ std::string TrialBucket::draw_prefix() {
 
 std::string TrialBucket::draw_used_key() {
   if (versions_.empty()) return draw_key();
-  return std::next(versions_.begin(), random_.below(versions_.size()))->first;
+  return std::next(versions_.begin(), static_cast<ptrdiff_t>(random_.below(versions_.size())))
+      ->first;
 }
 
 bool TrialBucket::has_current(const std::string& key) {
@@ -138,7 +139,7 @@ Result<> TrialBucket::delete_version() {
   metadata::ObjectName name = trial_object(draw_used_key(), expires ? kLifecycle : kRequest);
   std::vector<Version>& all = versions_[name.key];
   if (all.empty()) return {};
-  const auto version = std::next(all.begin(), random_.below(all.size()));
+  const auto version = std::next(all.begin(), static_cast<ptrdiff_t>(random_.below(all.size())));
   name.version = version->id;
   TRY_VOID(metadata_.require(metadata::DeleteObject{name}));
   note_event(expires ? metadata::ChangeKind::kExpiry : metadata::ChangeKind::kDelete, name.key,
@@ -213,7 +214,7 @@ Result<> TrialBucket::end_upload() {
   if (random_.chance(1, 2)) TRY_VOID(put_parts());
   const auto chosen = std::ranges::max_element(
       uploads_, {}, [](const Upload& upload) { return upload.parts.size(); });
-  const Upload upload = *chosen;
+  const Upload upload = std::move(*chosen);
   uploads_.erase(chosen);
   const metadata::ObjectName name = trial_object(upload.key);
   if (upload.parts.empty() || random_.chance(1, 4)) {
