@@ -225,6 +225,11 @@ void RequestService::refuse(Pending pending, Error error) {
   if (!pending->current && pending->call.peer.principal.key)
     return execute_when_current(std::move(pending));
   if (error.is(Code::kDenied)) Audit::refusal(parts_.env, pending->call.peer, pending->command);
+  // Released clients repeat a call that fails with a transient code, but accept it in an answer.
+  // No attempt of this request can have been applied, so the answer hides no doubt.
+  if (error.is(ErrorReason::kEarlierSession))
+    return pending->respond(reply(pending->call.peer, parts_.group.state().applied(),
+                                  proto::encode_response(fail(std::move(error))), true));
   pending->respond(fail(std::move(error)));
 }
 

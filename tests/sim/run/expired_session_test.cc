@@ -2,7 +2,10 @@
 #include <optional>
 #include <string>
 
+#include "core/proto/namespace_codec.h"
 #include "nodes/client/memory_stream.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/transport/session.h"
 #include "sim/run/runner/drills/drill_fixture.h"
 #include "sim/world/host.h"
 
@@ -54,6 +57,28 @@ TEST_CASE("a put that outlives its session fails with a code that invites anothe
   CAPTURE(error->message);
   CHECK(error->is(Code::kUnavailable));
   CHECK(error->message.contains("put the file again"));
+}
+
+// Sends the last step of an upload in another session, as a client does whose session has expired.
+Task<Result<void>> publish_in_later_session(OperatorClients desk) {
+  nodes::Session& session = desk.client.put_parts().session;
+  CO_TRY(upload, co_await session.execute_for<metadata::UploadStarted>(
+                     metadata::StartUpload{.path = "/file"}));
+  metadata::Command command{.client = ClientId(1000), .request = RequestId(1)};
+  command.operation = metadata::Publish{upload.value.file, upload.value.epoch, "/file"};
+  CO_TRY(answer, co_await session.calls().ask(rpc::Method::kMetadataExecute,
+                                              Buffer::take(proto::encode_command(command)), 5s));
+  CO_TRY(response, proto::decode_response(answer.body.text()));
+  if (response || !response.error().is(ErrorReason::kEarlierSession))
+    co_return fail(Code::kInvalid, "the answer does not name the earlier session");
+  co_return Result<void>();
+}
+
+TEST_CASE("an upload of an earlier session is refused in an answer, which no client repeats") {
+  const RunOptions options;
+  DrillFixture stage(1, {.chunk = 1, .policy = "rep-1", .security = Security::kRequired}, options);
+  REQUIRE(stage.start(5s));
+  CHECK(stage.require_success(Oracle::kLiveness, "publishes late", publish_in_later_session));
 }
 
 }  // namespace
