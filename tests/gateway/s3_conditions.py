@@ -17,6 +17,9 @@ class Conditions(S3Case):
         writer = self.user_who_may("PutObject", "DeleteObject")
         for method in ("PUT", "DELETE"):
             self.expect(writer.ask(method, self.bucket + "/k", b"", match), 403)
+        for fact in ({"x-amz-if-match-size": "1"},
+                     {"x-amz-if-match-last-modified-time": "Thu, 01 Jan 1970 00:00:01 GMT"}):
+            self.expect(writer.ask("DELETE", self.bucket + "/k", b"", fact), 403)
         self.expect(writer.ask("PUT", self.bucket + "/k", b"", {"if-match": "*"}), 200)
 
     def test_only_the_star_satisfies_a_policy_that_forbids_overwriting(self) -> None:

@@ -173,13 +173,14 @@ void Access::note_use(const Caller& caller, std::string_view way) {
   key_uses_.note(caller.access_key, env_.wall_now().seconds(), way);
 }
 
-// A conditional change tells whether the object has an ETag, so it needs the right to read.
+// A conditional change tells whether the object has an ETag, a size or a time, so it needs the
+// right to read.
 Task<s3::Result<>> Access::check_compared_etag(Caller& caller, std::string action,
                                                ObjectRequest& request, AccessFacts& facts) {
   const auto is_etag = [](const std::string& value) { return value != "*"; };
   const bool changes = action == "s3:PutObject" || action == "s3:DeleteObject";
   const bool compares = std::ranges::any_of(facts.find("s3:if-match"), is_etag) ||
-                        std::ranges::any_of(facts.find(kExcludesEtagFact), is_etag);
+                        std::ranges::any_of(facts.find(kComparesObjectFact), is_etag);
   if (!changes || !compares) co_return s3::Result<>();
   const auto may_read = co_await check(caller, "s3:GetObject", request, facts);
   const bool missing = !may_read && (may_read.error().code == ErrorCode::kNoSuchKey ||

@@ -24,8 +24,9 @@
 
 namespace dogfs::nodes {
 
-// A fact that no policy sees: If-None-Match names an ETag. Policies see that header only as "*".
-inline constexpr std::string_view kExcludesEtagFact = "dogfs:excludes-etag";
+// A fact that no policy sees: the value that a condition besides If-Match compares with the object.
+// Policies see If-None-Match only as "*".
+inline constexpr std::string_view kComparesObjectFact = "dogfs:compares-object";
 
 // The condition keys that every HTTP request has.
 AccessFacts http_facts(const HttpRequest& request);

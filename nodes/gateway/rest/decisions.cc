@@ -94,7 +94,7 @@ void add_condition_facts(const metadata::ObjectConditions& conditions, AccessFac
   };
   for (const std::string& etag : conditions.match) facts.add("s3:if-match", as_header(etag));
   if (std::ranges::count(conditions.none_match, "*") > 0) facts.add("s3:if-none-match", "*");
-  for (const std::string& etag : conditions.none_match) facts.add(kExcludesEtagFact, etag);
+  for (const std::string& etag : conditions.none_match) facts.add(kComparesObjectFact, etag);
 }
 
 AccessFacts listing_facts(const RestCall& call, std::string prefix) {

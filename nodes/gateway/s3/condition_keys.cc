@@ -60,7 +60,10 @@ AccessFacts facts_with(const S3Call& call, std::span<const std::string_view> key
       if (KeyValue value = value_of_key(call, key)) facts.add(key, *std::move(value));
   if (const auto excluded = call.headers.find("if-none-match");
       excluded && std::ranges::count(keys, "s3:if-none-match") > 0)
-    facts.add(kExcludesEtagFact, std::string(*excluded));
+    facts.add(kComparesObjectFact, std::string(*excluded));
+  if (call.headers.has("x-amz-if-match-size") ||
+      call.headers.has("x-amz-if-match-last-modified-time"))
+    facts.add(kComparesObjectFact, "size or time");
   if (std::ranges::any_of(keys, comes_from_labels)) facts.add_labels(call.labels, call.now());
   return facts;
 }

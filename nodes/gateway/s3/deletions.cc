@@ -71,6 +71,7 @@ Task<s3::Result<ChangedVersion>> delete_listed(S3Call& call, s3::DeletedKey key)
   CO_TRY(how, deletion_of(call, key));
   AccessFacts facts = operation_facts(call);
   if (key.tag) facts.add("s3:if-match", *key.tag);
+  if (key.size || key.modified) facts.add(kComparesObjectFact, "size or time");
   ObjectRequest request{call.bucket_name(), std::move(key.key), std::move(key.version)};
   request.admit = [&](ObjectRequest& judged) { return check_rights(call, judged, facts); };
   co_return co_await call.objects.remove(request, std::move(how));

@@ -187,12 +187,14 @@ void Evaluation::check_etag(const Version& object, const std::string& etag, bool
   refuse_if(matches != must_match, status);
 }
 
-// A change that names an ETag needs the right to read the object.
+// A change that names an ETag, a size or a time needs the right to read the object.
 void Evaluation::need_to_compare(const Version* object, std::string_view action) {
   const auto names_etag = [](const std::string& header) {
     return !header.empty() && header != "*";
   };
-  if (!names_etag(request_.if_match) && !names_etag(request_.if_none_match)) return;
+  if (!names_etag(request_.if_match) && !names_etag(request_.if_none_match) &&
+      !request_.if_length && !request_.if_ancient)
+    return;
   if (object != nullptr && !object->marker) return require_right(action, object);
   may_refuse_if(request_.who != Requester::kRoot, Status::kDenied);
 }
