@@ -135,6 +135,8 @@ inline constexpr uint32_t kEventsVersion = 19;
 
 // From this version on, whatever deletes or weakens data later asks again who needs the data.
 inline constexpr uint32_t kNeededDataVersion = 20;
+// From this version on, a block that is newer than all snapshots is freed without asking any group.
+inline constexpr uint32_t kNewBlocksVersion = 20;
 // From this version on, the row of a log of two replicas owns its acknowledged length.
 inline constexpr uint32_t kAcknowledgedLengthVersion = 20;
 // From this version on, a long file lingers after its removal, for readers that have yet to pin it.

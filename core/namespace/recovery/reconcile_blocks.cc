@@ -91,6 +91,7 @@ uint64_t reconcile_blocks(UnreconciledRows& rows) {
       rows.others[key::referrer(id, file.file)] = encode(ReferrerRow{file.home, bytes});
   }
   for (auto& [id, block] : rows.blocks) {
+    block.born_after = 0;  // the old rows of a lost snapshot may name the block
     if (block.state != BlockState::kSealed || users.contains(id) || !rows.in_snapshots.contains(id))
       continue;
     block.held_since = 1;

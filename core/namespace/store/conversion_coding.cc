@@ -17,6 +17,7 @@ constexpr uint8_t kWeakeningWaitTail = 5;
 constexpr uint8_t kSnapshotsTail = 6;
 constexpr uint8_t kAgreedTail = 7;
 constexpr uint8_t kPostponedTail = 8;
+constexpr uint8_t kBornAfterTail = 9;
 
 // Whether any member is set that has no tail of its own.
 bool has_snapshots_tail(const BlockSnapshots& part) {
@@ -111,6 +112,7 @@ void read_directory_tail(RowReader& in, DirectoryRow& row) {
 }
 
 void put_block_tail(Encoder& out, const BlockRow& row) {
+  if (row.born_after != 0) put_number(out.u8(kBornAfterTail), row.born_after);
   if (row.converts_to && row.snapshots.postponed_by)
     put_id(out.u8(kPostponedTail), row.snapshots.postponed_by);
   if (row.converts_to && row.snapshots.agreed)
@@ -125,9 +127,11 @@ void put_block_tail(Encoder& out, const BlockRow& row) {
 }
 
 void read_block_tail(RowReader& in, BlockRow& row) {
-  for (uint8_t last = kPostponedTail + 1; in.good() && in.plain().remaining() > 0;) {
+  for (uint8_t last = kBornAfterTail + 1; in.good() && in.plain().remaining() > 0;) {
     const uint8_t tail = in.plain().u8();
     if (tail == 0 || tail >= last) in.refuse();
+    if (tail == kBornAfterTail) row.born_after = in.number();
+    if (tail == kBornAfterTail && row.born_after == 0) in.refuse();
     if (tail == kPostponedTail) row.snapshots.postponed_by = in.id<InodeId>();
     if (tail == kPostponedTail && !row.snapshots.postponed_by) in.refuse();
     if (tail == kAgreedTail) row.snapshots.agreed = read_agreed_weakening(in);

@@ -302,6 +302,8 @@ struct BlockRow {
   InodeId marked_by = {};
 
   BlockSnapshots snapshots = {};
+  // Not 0: a writer began the block after this tree snapshot, so only later snapshots can have it.
+  SnapshotNumber born_after = 0;
 
   // Whether the block keeps its storage policy, despite its mark, until some snapshots are deleted.
   bool is_deferred() const { return snapshots.wait && snapshots.wait->is_deferred; }

@@ -20,6 +20,7 @@
 #include "core/namespace/rules/objects/unfinished_versions.h"
 #include "core/namespace/rules/objects/versions.h"
 #include "core/namespace/rules/posix/hard_links.h"
+#include "core/namespace/rules/snapshots/held_blocks.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/files.h"
 #include "core/namespace/rules/tree/layouts.h"
@@ -323,6 +324,7 @@ Response apply(Tables& tables, const EntryContext& entry, const OpenAppend& oper
   defer_append_event(tables, entry, target, operation.path);
   BlockRow block = new_block(tables, row, servers);
   block.append->file = target.file;
+  block.born_after = snapshot_before_new_block(tables, slot);
   if (!row.extents.empty()) row.policy = weakest;
   const BlockId id = allocate_block_id(tables, slot);
   row.extents.push_back({.file_offset = row.length(), .length = 0, .block = id, .block_offset = 0});

@@ -13,6 +13,7 @@
 #include "core/namespace/rules/blocks/packs.h"
 #include "core/namespace/rules/encryption/encrypted_files.h"
 #include "core/namespace/rules/posix/inodes.h"
+#include "core/namespace/rules/snapshots/held_blocks.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/destination.h"
 #include "core/namespace/rules/tree/layouts.h"
@@ -164,6 +165,7 @@ PlacedBlock allocate(Tables& tables, FileHandle file, const std::vector<NodeId>&
                  .cell_bytes = row.cell_bytes};
   if (policy != row.policy) block.stands_in_for = row.policy;
   for (const NodeId server : servers) block.shards.push_back({.node = server});
+  block.born_after = snapshot_before_new_block(tables, slot_of(file.file));
   const BlockId id = allocate_block_id(tables, slot_of(file.file));
   tables.put(id, block);
   const uint64_t offset = end_of(row.extents);

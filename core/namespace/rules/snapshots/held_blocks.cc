@@ -4,16 +4,27 @@
 #include <cstdint>
 #include <utility>
 
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/blocks/garbage.h"
 #include "core/namespace/rules/stale_work.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/tables.h"
 
 namespace dogfs::metadata {
+
+// Only the block's own group knows the order of its birth and a snapshot's beginning.
+SnapshotNumber snapshot_before_new_block(const Tables& tables, Slot slot) {
+  const SnapshotIndex& snapshots = tables.local().snapshots();
+  if (!snapshots.any() || !tables.local().owns_slot(slot)) return 0;
+  return has_cluster_version(tables, kNewBlocksVersion) ? snapshots.highest : 0;
+}
 
 bool hold_for_snapshots(Tables& tables, const EntryContext& entry, BlockId id, BlockRow& block,
                         Waste waste) {
   const bool was_never_read = waste == Waste::kUnread && !block.shared;
   if (!tables.local().snapshots().any() || block.state != BlockState::kSealed || was_never_read)
+    return false;
+  if (block.born_after != 0 && block.born_after == snapshot_before_new_block(tables, slot_of(id)))
     return false;
   if (block.known_in) tables.erase(key::known(block.known_in, *block.digest));
   block.known_in = {};

@@ -10,6 +10,9 @@ namespace dogfs::metadata {
 
 class Tables;
 
+// BlockRow::born_after for a block that a writer begins in this slot.
+SnapshotNumber snapshot_before_new_block(const Tables& tables, Slot slot);
+
 // Keeps a block that has lost its last file, because a snapshot may need it. False, with nothing
 // written, if no snapshot can refer to the block.
 bool hold_for_snapshots(Tables& tables, const EntryContext& entry, BlockId id, BlockRow& block,

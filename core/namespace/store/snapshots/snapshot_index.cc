@@ -32,6 +32,9 @@ void SnapshotIndex::account(const key::Parsed& parsed, std::string_view value, i
 }
 
 void SnapshotIndex::account_block(BlockId block, std::string_view value, int sign) {
+  // A group that has yet to begin the snapshot could still give the new block to one of its files.
+  if (is_steady && sign > 0 && must_decode<BlockRow>(value).born_after == highest)
+    is_steady = false;
   if (!peek_held(value) && !peek_pack_block(value) && !peek_recoding(value)) return;
   const auto row = must_decode<BlockRow>(value);
   if (row.is_garbage()) return;

@@ -47,8 +47,8 @@ struct SnapshotIndex {
   std::multiset<std::pair<FileHandle, FileHandle>> span_parents;
   // Files that were moved out of the directory of their creation, with their current directory.
   std::multiset<std::pair<InodeId, InodeId>> moved_files;
-  // No row of a tree has changed since `highest` began. A restart forgets this, so no log entry may
-  // depend on it.
+  // No row of a tree has changed, and no writer has begun a block, since `highest` began. A restart
+  // forgets this, so no log entry may depend on it.
   bool is_steady = false;
   LogIndex begun_at;  // the log entry that began `highest`; valid while is_steady
 

@@ -78,6 +78,7 @@ void add_conversion(const metadata::DirectoryRow& row, nlohmann::json& line) {
 void add_conversion(const metadata::BlockRow& row, nlohmann::json& line) {
   if (row.snapshots != metadata::BlockSnapshots())
     line["snapshots"] = block_snapshots_to_json(row.snapshots);
+  if (row.born_after != 0) line["born_after"] = row.born_after;
   if (row.converts_to) line["converts_to"] = row.converts_to->text();
   if (row.marked_by) line["marked_by"] = hex(row.marked_by);
   if (row.unchecked_from) line["unchecked_from"] = hex(*row.unchecked_from);
@@ -94,6 +95,7 @@ void read_conversion(const Line& line, metadata::DirectoryRow& row) {
 
 void read_conversion(const Line& line, metadata::BlockRow& row) {
   if (line.contains("snapshots")) row.snapshots = block_snapshots_of(line.at("snapshots"));
+  row.born_after = optional_at<uint64_t>(line, "born_after").value_or(0);
   if (!line.contains("converts_to")) return;
   const auto policy = placement::Policy::parse(line.at("converts_to").get<std::string>());
   if (!policy) throw Malformed{policy.error().message};

@@ -7,11 +7,16 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/chunk/shard_file.h"
 #include "core/env/nursery.h"
 #include "core/namespace/api/slots.h"
 #include "nodes/client/admin/group_steps.h"
+#include "nodes/client/put/put_parts.h"
+#include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/gateway/auth/access.h"
 #include "nodes/transport/lost_group.h"
+#include "nodes/transport/session.h"
+#include "sim/run/cluster/image_disk.h"
 #include "sim/run/cluster/users.h"
 #include "sim/run/runner/drills/drill.h"
 #include "sim/run/runner/drills/drill_fixture.h"
@@ -30,6 +35,7 @@ constexpr Duration kHealthyFor = 1500ms;
 constexpr Duration kMeasuredFor = 4500ms;
 // Time for elections, and for the client to forget its failures and stop failing fast.
 constexpr Duration kUntilSettled = 12s;
+constexpr Duration kFreedWithin = 20s;
 constexpr Duration kKeyCacheEnds = 1100ms;
 constexpr Duration kGuestAsksEvery = 1s;
 constexpr const char* kGuest = "guest";
@@ -102,6 +108,9 @@ class LostGroupDrill {
     CO_TRY(view, co_await spread_groups(clients));
     CO_TRY_VOID(co_await make_folders(front, std::move(view)));
     CO_TRY_VOID(co_await admit_guest(front));
+    const bool has_snapshot = random_.chance(1, 2);
+    if (has_snapshot)
+      CO_TRY_VOID(co_await nodes::create_tree_snapshot(clients.client, {"/", "before-the-loss"}));
     UnaffectedCallers callers(clients, front.objects, healthy_folders_);
     CO_TRY_VOID(co_await callers.warm_up());
     CO_TRY(healthy_rate, co_await callers.measure(kHealthyFor));
@@ -118,6 +127,7 @@ class LostGroupDrill {
       co_return fail(Code::kDeadline, "the other groups do {} operations a second, and did {}",
                      *rate, healthy_rate);
 
+    if (has_snapshot) CO_TRY_VOID(co_await expect_freeing(clients));
     CO_TRY_VOID(co_await end_guest(front));
     co_return co_await bring_back(front);
   }
@@ -195,6 +205,35 @@ class LostGroupDrill {
       if (kind == 2) (void)co_await clients.client.export_namespace(rows);
       if (kind == 3) (void)co_await objects.list(request, range, false);
     }
+  }
+
+  bool has_shard_files(BlockId block) {
+    for (Host* host : fixture_.cluster().chunk())
+      for (const std::string& path : ImageDisk(host->name(), host->disk_image()).files())
+        if (const auto name = chunk::parse_file_name(path.substr(path.rfind('/') + 1));
+            name && name->block == block)
+          return true;
+    return false;
+  }
+
+  // No snapshot can have a file that is newer than all of them, so its space needs no lost group.
+  Task<Result<void>> expect_freeing(OperatorClients clients) {
+    const std::string path = folder_path(healthy_folders_.front()) + "/short-lived";
+    CO_TRY_VOID(co_await fixture_.put(clients, path, 100'000, {.pack = false}));
+    metadata::LocateQuery query;
+    query.path = path;
+    CO_TRY(file,
+           co_await clients.client.put_parts().session.query_for<metadata::FileLocation>(query));
+    const BlockId block = file.value.blocks.at(0).block;
+    if (!has_shard_files(block)) co_return fail(Code::kNotFound, "a new file has no shard");
+    CO_TRY_VOID(co_await fixture_.remove(clients, path));
+    for (const Instant end = clients.env.now() + kFreedWithin; has_shard_files(block);) {
+      if (clients.env.now() > end)
+        co_return fail(Code::kDeadline, "a removed file that no snapshot has still takes space");
+      co_await clients.env.sleep(500ms);
+    }
+    ++fixture_.tally()["drill_freed_beside_lost_group"];
+    co_return Result<void>();
   }
 
   Task<Result<void>> bring_back(GatewayParts& front) {

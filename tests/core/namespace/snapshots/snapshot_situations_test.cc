@@ -187,6 +187,24 @@ TEST_CASE_FIXTURE(SnapshotSituation,
   check();
 }
 
+TEST_CASE_FIXTURE(SnapshotSituation, "a block that is newer than all snapshots is never held") {
+  take("/photos");
+  put("/photos/dog");
+  put("/photos/cat");
+  const auto block_of = [&](const char* path) {
+    return joined().locate(path, {})->blocks.at(0).block;
+  };
+  const BlockId dog = block_of("/photos/dog");
+  const BlockId cat = block_of("/photos/cat");
+  must(Remove{"/photos/dog", true, true});
+  CHECK(joined().tables().block(dog)->is_garbage());
+  const SnapshotNumber second = take("/photos");
+  remove("/photos/cat");
+  CHECK_NE(joined().tables().block(cat)->held_since, 0);
+  CHECK(has(second, "/photos/cat"));
+  check();
+}
+
 TEST_CASE_FIXTURE(SnapshotSituation,
                   "a diff in a large bucket is paged, and costs by its changes") {
   const auto fill = [&](int files) {
