@@ -101,6 +101,7 @@ struct ImportRun {
   bool reads_acls = false;      // the other store is asked for the ACL of each version
   bool bucket_is_gone = false;  // the other store's NoSuchBucket proves that a version is gone
   bool is_way_back = false;     // the other bucket has followed this bucket, and was promoted
+  bool is_unfinished = false;   // a follower's run for an open or appended file
   // In a follower's run for one key: the other store's id of each version that has a new id here.
   std::map<std::string, std::string> listed_ids;
   ImportCounts counts;

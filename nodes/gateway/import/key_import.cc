@@ -9,11 +9,10 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/digest.h"
-#include "core/http/date.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "nodes/client/events/follow_labels.h"
 #include "nodes/gateway/import/import_record.h"
+#include "nodes/gateway/import/version_identity.h"
 #include "nodes/gateway/import/version_import.h"
 
 namespace dogfs::nodes {
@@ -32,22 +31,6 @@ std::vector<s3::ListedObject> newest_first(const std::vector<s3::ListedObject>& 
   return out;
 }
 
-// A put replaces such a version, whereas a put with any other id is refused.
-bool is_replaceable(const s3::ListedObject& there) {
-  return there.version.empty() || there.version == metadata::kNullVersion;
-}
-
-// A follower also brings the headers of an older object here that merely has the same bytes. The
-// ETag of an appended file names that file, whose time changes when its last block is sealed.
-bool is_same_version(const s3::ListedObject& there, const metadata::ObjectVersion& here,
-                     bool follows) {
-  if (here.delete_marker != there.marker || (!there.marker && here.etag != there.tag)) return false;
-  if (!is_replaceable(there) || !(there.marker || follows || has_imported_bytes(here))) return true;
-  const int64_t seconds = here.modified.seconds();
-  return http::parse_iso_date(there.modified).value_or(seconds) == seconds ||
-         (there.size > 0 && metadata::etag_at_length(there.tag, there.size) == there.tag);
-}
-
 std::vector<s3::ListedObject> with_wanted_ids(std::vector<s3::ListedObject> versions,
                                               bool with_versions) {
   for (s3::ListedObject& object : versions) {
@@ -57,40 +40,26 @@ std::vector<s3::ListedObject> with_wanted_ids(std::vector<s3::ListedObject> vers
   return versions;
 }
 
-constexpr std::string_view kNewIdMark = "-copy-";
-
-bool is_growth_of(std::string_view etag, std::string_view earlier_etag, uint64_t earlier_length) {
-  return metadata::etag_at_length(std::string(etag), earlier_length) == earlier_etag;
-}
-
-// The id for a version whose own id is taken here. A growing file keeps it.
-std::string new_id_for(const s3::ListedObject& there) {
-  const bool may_grow = there.size > 0 && is_growth_of(there.tag, there.tag, there.size);
-  const std::string identity =
-      may_grow ? metadata::etag_at_length(there.tag, 0) : there.tag + there.modified;
-  return fmt::format("{}{}{:016x}", there.version, kNewIdMark,
-                     Digest().add(std::string_view(identity)).value());
-}
-
 class KeyComparison {
  public:
-  KeyComparison(ImportRun& run, const RemoteKey& key)
-      : run_(run), key_(key.name), changed_(key.changed) {
-    // A listing repeats a version if the key changes between two pages.
-    for (const s3::ListedObject& version :
-         newest_first(with_wanted_ids(key.versions, run.with_versions)))
-      if (ids_there_.insert(version.version).second) there_.push_back(version);
-    is_visible_there_ = !there_.empty() && !there_.front().marker;
-    std::ranges::reverse(there_);
-  }
+  KeyComparison(ImportRun& run, RemoteKey key)
+      : run_(run),
+        key_(std::move(key.name)),
+        changed_(std::move(key.changed)),
+        there_(with_wanted_ids(std::move(key.versions), run.with_versions)) {}
 
   Task<Result<bool>> is_in_place() {
+    CO_TRY_VOID(co_await order_versions_there());
     CO_TRY_VOID(co_await read_versions_here());
-    co_return count_in_place() == there_.size() && here_.size() == there_.size();
+    if (count_in_place() != there_.size() || here_.size() != there_.size()) co_return false;
+    co_return std::ranges::none_of(
+        there_, [this](const auto& there) { return needs_proof(there, *copy_of(there)); });
   }
 
   Task<Result<void>> run() {
+    CO_TRY_VOID(co_await order_versions_there());
     CO_TRY_VOID(co_await read_versions_here());
+    CO_TRY_VOID(co_await find_strangers());
     if (run_.follows()) CO_TRY_VOID(co_await adopt_common_versions());
     if (run_.follows() && run_.with_versions) avoid_taken_ids();
     leave_out_unwanted();
@@ -120,6 +89,20 @@ class KeyComparison {
     return run_.with_versions ? here.version : "";
   }
 
+  Task<Result<void>> order_versions_there() {
+    if (there_.size() > 1) {
+      CO_TRY(in_order, co_await run_.remote.lists_in_order());
+      is_order_known_ = in_order;
+      if (!in_order) there_ = newest_first(there_);
+    }
+    // A listing repeats a version if the key changes between two pages.
+    for (s3::ListedObject& version : std::exchange(there_, {}))
+      if (ids_there_.insert(version.version).second) there_.push_back(std::move(version));
+    is_visible_there_ = !there_.empty() && !there_.front().marker;
+    std::ranges::reverse(there_);
+    co_return Result<void>();
+  }
+
   // Newest first. The pages begin small, since they also hold the longer keys with this prefix.
   Task<Result<std::vector<std::string>>> list_ids_here() {
     if (!run_.with_versions) co_return std::vector<std::string>(1);
@@ -147,11 +130,72 @@ class KeyComparison {
     co_return Result<void>();
   }
 
+  // After a change of the version's labels.
+  Task<Result<void>> read_again(size_t place) {
+    CO_TRY(found, co_await find_version_here(run_, key_, id_of(here_[place])));
+    if (found) here_[place] = *std::move(found);
+    co_return Result<void>();
+  }
+
+  // --- Which versions are the same ---
+
+  ByteRelation relation(const s3::ListedObject& there, const metadata::ObjectVersion& here) const {
+    return strangers_.contains(here.version) ? ByteRelation::kOther
+                                             : relation_by_etags(there, here);
+  }
+
+  // A follower also brings the headers of an older object here that merely has the same bytes. The
+  // time of an appended file changes when its last block is sealed.
+  bool is_same_version(const s3::ListedObject& there, const metadata::ObjectVersion& here) const {
+    if (relation(there, here) != ByteRelation::kSame) return false;
+    if (!is_replaceable(there) || !(there.marker || run_.follows() || has_imported_bytes(here)))
+      return true;
+    return has_listed_time(there, here) || may_grow(there);
+  }
+
+  bool keeps_versions() const { return run_.keeps_all() && run_.with_versions; }
+
+  // Whether a wrong belief in the ETags would skip the version there, or destroy a kept version.
+  bool needs_proof(const s3::ListedObject& there, const metadata::ObjectVersion& here) const {
+    if (is_certain_relation(there, here) || has_proven_bytes(run_, there, here)) return false;
+    if (relation(there, here) == ByteRelation::kLongerHere) return !is_replaceable(there);
+    if (!is_same_version(there, here)) return keeps_versions();
+    // Each seal changes the time of an appended file. Its last event brings the proof.
+    return !run_.is_unfinished || !was_imported_from(run_.source, here);
+  }
+
+  // The places in here_ of the version's id, and of the ids that its copies may have got instead.
+  std::vector<size_t> places_for(const s3::ListedObject& there) const {
+    std::vector<size_t> places;
+    for (auto at = places_.lower_bound(there.version);
+         at != places_.end() && at->first.starts_with(there.version); ++at)
+      if (at->first == there.version ||
+          (is_id_for_copy(at->first, there.version) && !ids_there_.contains(at->first)))
+        places.push_back(at->second);
+    std::ranges::sort(places);
+    return places;
+  }
+
+  Task<Result<void>> find_strangers() {
+    for (const s3::ListedObject& there : there_) {
+      const std::vector<size_t> places = places_for(there);
+      for (const size_t place : places) {
+        if (!needs_proof(there, here_[place])) continue;
+        CO_TRY(agree, co_await compare_common_bytes(run_, there, here_[place]));
+        if (!agree) strangers_.insert(here_[place].version);
+        if (!is_same_version(there, here_[place]) || !was_imported_from(run_.source, here_[place]))
+          continue;
+        CO_TRY_VOID(co_await note_proven_bytes(run_, there, here_[place]));
+        CO_TRY_VOID(co_await read_again(place));
+      }
+    }
+    co_return Result<void>();
+  }
+
   // The element of here_ that is a copy of the version, or null.
   const metadata::ObjectVersion* copy_of(const s3::ListedObject& there) const {
     const auto place = places_.find(there.version);
-    if (place == places_.end() || !is_same_version(there, here_[place->second], run_.follows()))
-      return nullptr;
+    if (place == places_.end() || !is_same_version(there, here_[place->second])) return nullptr;
     return &here_[place->second];
   }
 
@@ -168,18 +212,24 @@ class KeyComparison {
       const metadata::ObjectVersion* copy = copy_of(there);
       if (copy == nullptr || there.marker || has_imported_bytes(*copy) || copy->appending) continue;
       CO_TRY_VOID(co_await adopt_version(run_, *copy));
-      CO_TRY(adopted, co_await find_version_here(run_, key_, there.version));
-      if (adopted) here_[places_.at(there.version)] = *std::move(adopted);
+      CO_TRY_VOID(co_await read_again(places_.at(there.version)));
     }
     co_return Result<void>();
   }
 
-  // Renames can bring another version with the same id to a key. Only the ETag of a file that
-  // S3 did not write can change, so any other ETag shows such a version.
+  // --- Ids ---
+
+  // Renames can bring another version with the same id to a key, and a mount can change a version.
   bool may_replace(const s3::ListedObject& there, const metadata::ObjectVersion& here) const {
     if (!was_imported_from(run_.source, here)) return false;
     if (run_.request.removes || here.delete_marker) return true;
-    return !there.marker && (!run_.keeps_all() || is_growth_of(there.tag, there.tag, there.size));
+    if (there.marker) return false;
+    return !run_.keeps_all() || relation(there, here) == ByteRelation::kShorterHere;
+  }
+
+  // The way back from a failover meets appended files that had grown since their last copy.
+  bool has_grown_here(const s3::ListedObject& there, const metadata::ObjectVersion& here) const {
+    return relation(there, here) == ByteRelation::kLongerHere;
   }
 
   // Whether the version's id belongs to another version here, which must stay. Each site numbers
@@ -189,23 +239,56 @@ class KeyComparison {
     if (place == places_.end() || copy_of(there) != nullptr) return false;
     const metadata::ObjectVersion& here = here_[place->second];
     if (is_replaceable(there))
-      return run_.keeps_all() && !there.marker && !here.delete_marker && there.tag != here.etag &&
-             !is_growth_of(there.tag, here.etag, here.length) && !is_superseded_here(there);
+      return run_.keeps_all() && !there.marker && !here.delete_marker &&
+             (relation(there, here) == ByteRelation::kOther || has_grown_here(there, here)) &&
+             !is_superseded_here(there);
     if (there.marker) return !was_imported_from(run_.source, here);
     return !may_replace(there, here) && !has_grown_here(there, here);
   }
 
-  // The way back from a failover meets appended files that had grown since their last copy.
-  static bool has_grown_here(const s3::ListedObject& there, const metadata::ObjectVersion& here) {
-    return here.length >= there.size && is_growth_of(here.etag, there.tag, there.size);
+  // Whether the copy of there_[index], a null version, lies below a version that came before it.
+  // Equal bytes in the same second look like one version, also if other bytes came in between.
+  bool is_buried(size_t index, size_t place) const {
+    const auto place_of = [this](const s3::ListedObject& there) {
+      const auto found = places_.find(there.version);
+      return found == places_.end() ? std::nullopt : std::optional(found->second);
+    };
+    if (std::ranges::any_of(there_ | std::views::drop(index + 1),
+                            [&](const auto& newer) { return place_of(newer).has_value(); }))
+      return false;
+    for (const size_t other : places_for(there_[index]))
+      if (other > place && was_imported_from(run_.source, here_[other])) return true;
+    return here_[place].version != there_[index].version &&
+           std::ranges::any_of(there_ | std::views::take(index),
+                               [&](const auto& older) { return place_of(older) > place; });
+  }
+
+  // The id that there_[index] has or gets here.
+  std::string id_here(size_t index) const {
+    const s3::ListedObject& there = there_[index];
+    const bool keeps_nulls = is_replaceable(there) && !there.marker && run_.keeps_all();
+    if (!keeps_nulls && !has_taken_id(there)) return there.version;
+    std::optional<size_t> copy;
+    for (const size_t place : places_for(there))
+      if (keeps_nulls ? is_same_version(there, here_[place]) ||
+                            relation(there, here_[place]) == ByteRelation::kShorterHere
+                      : here_[place].version != there.version &&
+                            relation(there, here_[place]) != ByteRelation::kOther)
+        copy = place;
+    if (copy && !(keeps_nulls && is_buried(index, *copy))) return here_[*copy].version;
+    if (!copy && !has_taken_id(there)) return there.version;
+    for (uint32_t attempt = 0;; ++attempt)
+      if (std::string id = id_for_copy(there, attempt);
+          ids_there_.contains(id) || !places_.contains(id))
+        return id;
   }
 
   // After the way back, the other store may list the version under both ids.
   void avoid_taken_ids() {
     std::vector<s3::ListedObject> versions;
-    for (s3::ListedObject there : there_) {
-      if (has_taken_id(there)) {
-        const std::string id = new_id_for(there);
+    for (size_t i = 0; i < there_.size(); ++i) {
+      s3::ListedObject there = there_[i];
+      if (const std::string id = id_here(i); id != there.version) {
         if (!ids_there_.insert(id).second) continue;
         if (!places_.contains(id) && (!there.marker || run_.request.copies_markers))
           run_.add_difference(name_of_version(key_, there.version),
@@ -216,6 +299,8 @@ class KeyComparison {
     }
     there_ = std::move(versions);
   }
+
+  // --- Copies and removals ---
 
   // Returns whether the outcome says that no follower can read the version.
   bool note_unreadable(const s3::ListedObject& there, const Result<void>& outcome) {
@@ -279,14 +364,16 @@ class KeyComparison {
     there_.assign(wanted.rbegin(), wanted.rend());
   }
 
-  // The number of oldest versions that are all here. Only the null version and the latest can be
-  // out of place: a listing does not always tell the order of the others.
+  // The number of oldest versions that are all here. If the listing may not tell the order, only
+  // the null version and the latest can be out of place.
   size_t count_in_place() const {
     size_t newest = 0;
     for (size_t i = 0; i < there_.size(); ++i) {
       if (copy_of(there_[i]) == nullptr) return i;
       const size_t place = places_.at(there_[i].version);
-      if (place < newest && (is_replaceable(there_[i]) || i + 1 == there_.size())) return i;
+      const bool has_known_place =
+          is_order_known_ || is_replaceable(there_[i]) || i + 1 == there_.size();
+      if (place < newest && has_known_place) return i;
       newest = std::max(newest, place);
     }
     return there_.size();
@@ -337,19 +424,28 @@ class KeyComparison {
     co_return Result<void>();
   }
 
+  // Whether a version that the primary lacks is a delete marker that may go, whoever has made it.
+  // If the primary has purged the key, the marker still hides the versions that stay here.
+  bool is_undone_marker(const metadata::ObjectVersion& unlisted) const {
+    if (!run_.follows() || !run_.request.copies_markers || !unlisted.delete_marker) return false;
+    const auto is_own_object = [this](const metadata::ObjectVersion& here) {
+      return !here.delete_marker && !was_imported_from(run_.source, here);
+    };
+    return is_visible_there_ ||
+           (run_.request.removes && std::ranges::none_of(here_, is_own_object));
+  }
+
   // A listing is no proof of absence: stores omit keys, or list them out of order.
   Task<Result<void>> settle_unlisted(metadata::ObjectVersion here) {
     const std::string name = name_of_version(key_, here.version);
-    // A marker holds no data. If the primary has purged the key, it still hides the versions here.
-    const bool is_undone =
-        run_.follows() && run_.request.copies_markers && here.delete_marker && is_visible_there_;
+    const bool is_undone = is_undone_marker(here);
     if (!was_imported_from(run_.source, here) && !is_undone) {
       run_.add_difference(name, "it is only here, and no import from this address brought it");
       co_return Result<void>();
     }
     if (run_.keeps_all() && !is_undone) co_return Result<void>();
     CO_TRY(gone, co_await run_.remote.is_gone(key_, id_of(here), run_.bucket_is_gone));
-    if (!gone && run_.follows() && !here.version.contains(kNewIdMark))
+    if (!gone && run_.follows() && !is_id_for_copy(here.version))
       co_return fail(Code::kUnavailable, "the other store does not list it, but still has it");
     constexpr std::string_view kDeleted = "it was deleted in the other store; --delete removes it";
     if (!gone) {
@@ -374,9 +470,12 @@ class KeyComparison {
   const std::optional<std::set<std::string>> changed_;
   std::vector<s3::ListedObject> there_;  // oldest first
   std::set<std::string> ids_there_;
+  bool is_order_known_ = false;
   bool is_visible_there_ = false;              // the latest version is no delete marker
   std::vector<metadata::ObjectVersion> here_;  // oldest first
   std::map<std::string, size_t> places_;       // indexes into here_, by id_of()
+  std::set<std::string>
+      strangers_;  // ids here whose ETag fits a version there, but not their bytes
 };
 
 }  // namespace
@@ -388,7 +487,7 @@ Task<> import_key(ImportRun& run, RemoteKey key) {
 }
 
 Task<Result<bool>> is_key_in_place(ImportRun& run, RemoteKey key) {
-  KeyComparison comparison(run, key);
+  KeyComparison comparison(run, std::move(key));
   co_return co_await comparison.is_in_place();
 }
 

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "core/base/outcome.h"
 #include "core/namespace/api/path.h"
 #include "core/rpc/waits.h"
 #include "nodes/client/events/follow_labels.h"
+#include "nodes/gateway/import/version_identity.h"
 #include "nodes/gateway/objects/object_labels.h"
 
 namespace dogfs::nodes {
@@ -14,11 +16,6 @@ constexpr size_t kLineageMax = 8;
 constexpr size_t kIdentityBytesMax = 64;
 // A follower has asked for a ping each second, but earlier releases send a blank only every five.
 constexpr Duration kEventStreamSilence = 12s;
-
-// DogFS gives a file that is appended to an ETag that ends with its length.
-bool may_grow(const s3::ListedObject& object) {
-  return object.size > 0 && metadata::etag_at_length(object.tag, object.size) == object.tag;
-}
 
 // A store that ignores Range sends the whole object with 200.
 bool is_range_of(const S3Answer& answer, const s3::ListedObject& object, uint64_t offset) {
@@ -153,6 +150,16 @@ Task<Result<std::vector<s3::ListedObject>>> RemoteBucket::list_key(std::string k
   }
 }
 
+// Only DogFS is known to do so. A store that refuses the question is another store.
+Task<Result<bool>> RemoteBucket::lists_in_order() {
+  if (!is_dogfs_) {
+    const auto asked = co_await lineage();
+    if (!asked && (is_transient(asked.error()) || fatal_error())) co_return fail(asked.error());
+    if (!asked) is_dogfs_ = false;
+  }
+  co_return is_dogfs_.value_or(false);
+}
+
 Task<Result<S3Answer>> RemoteBucket::read(s3::ListedObject object, http::ByteRange range) {
   S3Request get = request_for_bytes(object);
   const uint64_t end = std::min(range.offset + range.length, object.size);
@@ -264,6 +271,7 @@ Task<Result<std::vector<std::string>>> RemoteBucket::lineage() {
   for (const std::string_view identity : http::list_items(answer.headers.get(kLineageHeader)))
     if (identities.size() < kLineageMax)
       identities.emplace_back(identity.substr(0, kIdentityBytesMax));
+  is_dogfs_ = !identities.empty();
   co_return identities;
 }
 

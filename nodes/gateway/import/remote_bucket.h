@@ -32,6 +32,8 @@ class RemoteBucket {
   Task<Result<s3::ListedPage>> list(std::string prefix, bool versions, http::Query from);
   // The versions of one key, or its object.
   Task<Result<std::vector<s3::ListedObject>>> list_key(std::string key, bool versions);
+  // Whether listings surely have a key's versions and delete markers in their true order.
+  Task<Result<bool>> lists_in_order();
   // The headers of a listed version, and at least one byte of the range, unless the version is
   // empty.
   Task<Result<S3Answer>> read(s3::ListedObject object, http::ByteRange range);
@@ -61,6 +63,7 @@ class RemoteBucket {
 
  private:
   BucketClient client_;
+  std::optional<bool> is_dogfs_;
 };
 
 }  // namespace dogfs::nodes

@@ -13,6 +13,7 @@
 #include "nodes/client/events/follow_labels.h"
 #include "nodes/gateway/import/import_record.h"
 #include "nodes/gateway/import/remote_object.h"
+#include "nodes/gateway/objects/object_file_source.h"
 
 namespace dogfs::nodes {
 namespace {
@@ -27,6 +28,7 @@ constexpr size_t kHoldField = 2;
 constexpr size_t kRetentionField = 3;
 constexpr auto kVersionFieldNames =
     std::to_array<std::string_view>({"headers", "tags", "legal hold", "retention"});
+constexpr size_t kProvenTimeField = 4;
 
 // A version that is stored with this retention is not locked, and gets no default retention.
 constexpr metadata::RetentionRequest kEndedRetention{
@@ -378,6 +380,40 @@ bool is_newer_here(const ImportRun& run, const s3::ListedObject& there,
   if (here.delete_marker || has_imported_bytes(here)) return false;
   const int64_t lead = here.modified.seconds() - http::parse_iso_date(there.modified).value_or(0);
   return lead > 0 || (lead == 0 && (!run.follows() || run.keeps_all()));
+}
+
+Task<Result<bool>> compare_common_bytes(ImportRun& run, s3::ListedObject there,
+                                        metadata::ObjectVersion here) {
+  const uint64_t length = std::min(there.size, here.length);
+  CopyMemory memory;
+  co_await memory.take(run.request.memory, length);
+  ObjectFileSource file(run.link.client, here.file, 0, length);
+  for (uint64_t offset = 0; offset < length;) {
+    CO_TRY(own, co_await file.read(kRemoteRangeBytes));
+    for (std::string_view rest = own.text(); !rest.empty();) {
+      CO_TRY(answer, co_await run.remote.read(run.as_listed(there), {offset, rest.size()}));
+      const std::string_view other = std::string_view(answer.body).substr(0, rest.size());
+      if (!rest.starts_with(other)) co_return false;
+      rest.remove_prefix(other.size());
+      offset += other.size();
+    }
+  }
+  co_return true;
+}
+
+Task<Result<void>> note_proven_bytes(ImportRun& run, s3::ListedObject there,
+                                     metadata::ObjectVersion here) {
+  ImportRecord record = ImportRecord::of(here.labels);
+  record.set_copied(kProvenTimeField, there.tag + there.modified);
+  LabelChanges changes;
+  changes.labels.push_back({LabelKind::kXattr, std::string(kImportRecordLabel), record.text()});
+  co_return co_await relabel_version(run, std::move(here), std::move(changes));
+}
+
+bool has_proven_bytes(const ImportRun& run, const s3::ListedObject& there,
+                      const metadata::ObjectVersion& here) {
+  return was_imported_from(run.source, here) &&
+         ImportRecord::of(here.labels).has_copied(kProvenTimeField, there.tag + there.modified);
 }
 
 Task<Result<void>> import_version(ImportRun& run, s3::ListedObject there) {

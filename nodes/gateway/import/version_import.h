@@ -18,6 +18,15 @@ Task<Result<std::optional<metadata::ObjectVersion>>> find_version_here(ImportRun
 bool is_newer_here(const ImportRun& run, const s3::ListedObject& there,
                    const metadata::ObjectVersion& here);
 
+// Reads both versions, and tells whether the longer begins with all bytes of the shorter.
+Task<Result<bool>> compare_common_bytes(ImportRun& run, s3::ListedObject there,
+                                        metadata::ObjectVersion here);
+// Records that a copy has the bytes of the version with this time, to spare later comparisons.
+Task<Result<void>> note_proven_bytes(ImportRun& run, s3::ListedObject there,
+                                     metadata::ObjectVersion here);
+bool has_proven_bytes(const ImportRun& run, const s3::ListedObject& there,
+                      const metadata::ObjectVersion& here);
+
 // Adds the object or delete marker as the key's latest version. kExists: that would destroy a
 // newer object which was written here. kCorrupt: the bytes lack their digest.
 Task<Result<void>> import_version(ImportRun& run, s3::ListedObject there);

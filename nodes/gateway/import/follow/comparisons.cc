@@ -123,6 +123,7 @@ Task<Result<void>> Comparisons::list_and_import(ImportRun& run, WorkList::Job jo
 Task<> Comparisons::compare_key(WorkList::Job job, bool is_unfinished) {
   ImportRun run(link_);
   prepare(run);
+  run.is_unfinished = is_unfinished;
   if (const auto done = co_await list_and_import(run, job); !done)
     run.add_failure(metadata::shown(job.work.name), done.error());
   if (!is_unfinished) report_news(run.counts);

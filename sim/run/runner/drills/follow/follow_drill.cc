@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/ranges.h>
+
 #include "core/env/await_both.h"
 #include "nodes/client/events/event_feed.h"
 #include "nodes/client/events/followed_buckets.h"
@@ -25,6 +27,8 @@ namespace {
 constexpr Duration kFollowFaultsFor = 14s;
 constexpr Duration kFollowCatchUpWithin = 60s;
 constexpr Duration kStandbyViewedEvery = 250ms;
+constexpr const char* kTwinKey = "own-twin";
+static_assert(std::string_view(kTwinKey).starts_with(kStandbysOwnPrefix));
 constexpr nodes::FollowTimes kDrilledFollowTimes{
     .store_progress = 150ms, .unfinished_files = 1s, .settings = 4s};
 
@@ -217,8 +221,11 @@ class FollowDrill {
   }
 
   Task<> change_once(FollowedSite& site, SiteChanges allowed) {
-    if (switches_versioning_ && allowed == SiteChanges::kAll && random_.chance(1, 25))
-      co_await site.set_versioning(random_.chance(2, 3));
+    if (switches_versioning_ && allowed == SiteChanges::kAll) {
+      if (random_.chance(1, 25)) co_await site.set_versioning(random_.chance(1, 2));
+      // Without removals, a renamed null version cannot return to its place below newer versions.
+      if (!promises_.removes) allowed = SiteChanges::kWithoutNames;
+    }
     co_await site.change(&oracle_.primary(), allowed);
     BucketView view = co_await site.view();
     oracle_.add_primary(std::move(view), world().now());
@@ -252,16 +259,18 @@ class FollowDrill {
     }
   }
 
-  Task<Result<void>> compare_bytes(Env& env) {
+  Task<Result<void>> compare_bytes(Env& env, FollowedSite& standby) {
     nodes::S3Client original(env, endpoint_of(*fixture_.cluster().gateways()[0]), 20s,
                              limits::kMiB);
     nodes::S3Client copy(env, endpoint_of(*standby_.gateways()[0]), 20s, limits::kMiB);
+    const BucketView copies = co_await standby.view();
     for (const auto& [key, versions] : oracle_.primary()) {
       for (const ViewedVersion& version : versions) {
         if (version.is_marker) continue;
-        const nodes::S3Request get{.path = fmt::format("/{}/{}", kFollowedBucket, key),
-                                   .query = {{"versionId", version.id}}};
+        nodes::S3Request get{.path = fmt::format("/{}/{}", kFollowedBucket, key),
+                             .query = {{"versionId", version.id}}};
         CO_TRY(there, co_await original.ask(get));
+        get.query = {{"versionId", oracle_.id_of_copy(copies, key, version.id)}};
         CO_TRY(here, co_await copy.ask(get));
         if (!here.good() || here.body != there.body ||
             here.headers.get("x-amz-replication-status") != "REPLICA")
@@ -295,14 +304,36 @@ class FollowDrill {
     co_return Result<void>();
   }
 
+  // After a failover both clusters have a file of their own at one key, with equal ids and ETags.
+  // Returns the bytes that the old primary's versions of that key must have after the way back.
+  Task<Result<std::vector<std::string>>> make_twins(FollowedSite& old_primary,
+                                                    FollowedSite& standby) {
+    const std::string promoted = "written after the failover";
+    const bool appends = random_.chance(1, 2);
+    CO_TRY(file, co_await standby.write_file(kTwinKey, promoted, appends));
+    const bool has_id = file.version != metadata::kNullVersion;
+    const bool is_copy = random_.chance(1, 3);
+    std::string old = is_copy ? promoted : std::string(promoted.size(), 'x');
+    if (appends && has_id && random_.chance(1, 2)) old += " and longer";
+    CO_TRY_VOID(co_await old_primary.put_twin(std::move(file), old));
+    count("drill_follow_twins");
+    if (is_copy) co_return std::vector{old};
+    co_return has_id ? std::vector{promoted, old} : std::vector{promoted};
+  }
+
   Task<Result<void>> fail_over(Env& env, FollowedSite& old_primary, FollowedSite& standby) {
     start_soon(*returner_);
     CO_TRY_VOID(co_await await_refusals(env, 1, "one direction"));
     CO_TRY_VOID(co_await nodes::promote_bucket(env, standby.client(), kFollowedBucket));
     CO_TRY_VOID(co_await await_refusals(env, followers_.size(), "was promoted"));
     for (int i = 0; i < 8; ++i) co_await change_once(standby, SiteChanges::kWithoutDeletions);
+    CO_TRY(twins, co_await make_twins(old_primary, standby));
     start_soon(*returner_);
     CO_TRY_VOID(co_await await_lag(env, old_primary));
+    CO_TRY(kept, co_await old_primary.read_versions(kTwinKey));
+    if (kept != twins)
+      co_return fail(Code::kCorrupt, "two files had one ETag; the way back made {} of them, not {}",
+                     kept, twins);
     for (int i = 0; i < 8; ++i) co_await change_once(standby, SiteChanges::kWithoutNames);
     count("drill_failovers");
     co_return co_await await_equal(env, standby, old_primary);
@@ -331,7 +362,7 @@ class FollowDrill {
     if (whole_comparisons_ > first_comparisons && !drops_events)
       co_return fail(Code::kCorrupt, "no event was lost, but the follower listed the bucket");
     if (whole_comparisons_ > first_comparisons) count("drill_follow_gaps");
-    CO_TRY_VOID(co_await compare_bytes(env));
+    CO_TRY_VOID(co_await compare_bytes(env, standby));
     CO_TRY_VOID(co_await check_idle(env, primary, standby));
     if (!promises_.removes || shares_keys_) co_return Result<void>();
     co_return co_await fail_over(env, primary, standby);
@@ -352,8 +383,7 @@ class FollowDrill {
   const ReplicaOracle::Promises promises_ = generate_promises();
   const bool has_versions_ = random_.chance(3, 4);
   const bool has_lock_ = has_versions_ && random_.chance(1, 3);
-  // Without removals, a null version cannot always return to its place below newer versions.
-  const bool switches_versioning_ = promises_.removes && !has_lock_ && random_.chance(1, 2);
+  const bool switches_versioning_ = !has_lock_ && random_.chance(1, 2);
   // The standby's own versions go to the keys that it copies.
   const bool shares_keys_ = has_versions_ && !switches_versioning_ && random_.chance(1, 2);
   const Duration distance_ = random_pause(10, 60);

@@ -7,6 +7,7 @@
 #include "nodes/client/appender.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/gateway/import/bucket_setting.h"
+#include "nodes/gateway/objects/object_file_source.h"
 #include "sim/check/content.h"
 
 namespace dogfs::sim {
@@ -86,20 +87,70 @@ std::string FollowedSite::any_key() {
   return last_key_ = fmt::format("d{}/{}", directory, random_.below(5));
 }
 
+Task<Result<void>> FollowedSite::store(std::string key, std::string bytes,
+                                       nodes::NewObject object) {
+  nodes::ObjectBody::Expected expected;
+  expected.length = bytes.size();
+  nodes::MemorySource source(std::move(bytes));
+  nodes::ObjectBody body(env_, source, expected);
+  nodes::ObjectRequest request{kFollowedBucket, std::move(key)};
+  CO_TRY_VOID(nodes::from_s3(co_await objects_.put(request, body, std::move(object))));
+  co_return Result<void>();
+}
+
 Task<Result<void>> FollowedSite::put(std::string key, std::string version) {
   uint64_t size = random_.chance(1, 10) ? 70'000 : random_.below(2000);
   if (key.ends_with('/')) size = 0;
-  nodes::MemorySource source(make_bytes(size, random_.next()));
-  nodes::ObjectBody::Expected expected;
-  expected.length = size;
-  nodes::ObjectBody body(env_, source, expected);
+  std::string bytes(make_bytes(size, random_.next()).text());
   nodes::NewObject object{.version = std::move(version)};
   set_label(object.labels, metadata::LabelKind::kHeader, "x-amz-meta-dog",
             std::to_string(random_.below(100)));
   if (random_.chance(1, 3)) set_label(object.labels, metadata::LabelKind::kTag, "first", "a +b");
+  co_return co_await store(std::move(key), std::move(bytes), std::move(object));
+}
+
+// The pause lets a follower copy each text, mostly within the same second.
+Task<> FollowedSite::flip() {
+  co_await env_.sleep(std::chrono::milliseconds(random_.between(100, 300)));
+  if (co_await store("flipped", --flips_left_ % 2 == 0 ? "heads" : "tails", {}))
+    ++tally_["drill_follow_flips"];
+}
+
+Task<Result<metadata::ObjectVersion>> FollowedSite::write_file(std::string key, std::string bytes,
+                                                               bool appends) {
+  const std::string path = fmt::format("/{}/{}", kFollowedBucket, key);
+  if (appends) {
+    CO_TRY(file, co_await client_.open_append(path, {}));
+    CO_TRY_VOID(co_await file->append(Buffer::take(std::move(bytes))));
+  } else {
+    nodes::MemorySource source(std::move(bytes));
+    CO_TRY_VOID(co_await client_.put(path, source, {}));
+  }
   nodes::ObjectRequest request{kFollowedBucket, std::move(key)};
-  CO_TRY_VOID(nodes::from_s3(co_await objects_.put(request, body, std::move(object))));
-  co_return Result<void>();
+  co_return nodes::from_s3(co_await objects_.find(request));
+}
+
+Task<Result<void>> FollowedSite::put_twin(metadata::ObjectVersion twin, std::string bytes) {
+  nodes::NewObject object;
+  if (twin.version != metadata::kNullVersion) object.version = twin.version;
+  if (bytes.size() != twin.length) twin.etag = metadata::etag_at_length(twin.etag, bytes.size());
+  set_label(object.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel, twin.etag);
+  object.transfer.modified = WallTime{twin.modified.nanoseconds - Duration(1min).count()};
+  co_return co_await store(std::move(twin.key), std::move(bytes), std::move(object));
+}
+
+Task<Result<std::vector<std::string>>> FollowedSite::read_versions(std::string key) {
+  nodes::ObjectRequest listing{kFollowedBucket};
+  metadata::KeyRange range;
+  range.prefix = std::move(key);
+  CO_TRY(page, nodes::from_s3(co_await objects_.list(listing, range, true)));
+  std::vector<std::string> texts;
+  for (const metadata::ObjectVersion& version : page.objects) {
+    nodes::ObjectFileSource file(client_, version.file, 0, version.length);
+    CO_TRY(bytes, co_await file.read(version.length));
+    texts.emplace_back(bytes.text());
+  }
+  co_return texts;
 }
 
 Task<> FollowedSite::change_version(std::string key, ViewedVersion version, Changes allowed) {
@@ -109,7 +160,7 @@ Task<> FollowedSite::change_version(std::string key, ViewedVersion version, Chan
   // A copy's lock would refuse headers that the primary got between two locks.
   if (kind == 3 && has_lock_) kind = 4;
   if (kind == 0 || version.is_marker) {
-    if (allowed == Changes::kAll || (allowed == Changes::kWithoutNames && !version.is_marker))
+    if (allowed != Changes::kWithoutDeletions)
       std::ignore = co_await objects_.remove(request, {.bypass_governance = true});
     co_return;
   }
@@ -160,6 +211,8 @@ Task<> FollowedSite::append() {
 }
 
 Task<> FollowedSite::change(const BucketView* view, Changes allowed) {
+  if (flips_left_ == 0 && random_.chance(1, 40)) flips_left_ = 4;
+  if (flips_left_ > 0) co_return co_await flip();
   const uint64_t kind = random_.below(20);
   std::string key = any_key();
   if (kind < 6 && !view->empty()) {
@@ -175,6 +228,8 @@ Task<> FollowedSite::change(const BucketView* view, Changes allowed) {
   } else if (kind < 12 && allowed != Changes::kWithoutDeletions) {
     nodes::ObjectRequest request{kFollowedBucket, key};
     std::ignore = co_await objects_.remove(request);
+  } else if (kind == 12) {
+    std::ignore = co_await write_file(key, std::to_string(random_.next()), false);
   } else {
     std::ignore = co_await put(key, "");
   }

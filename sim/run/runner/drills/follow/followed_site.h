@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "nodes/gateway/objects/object_store.h"
 #include "sim/check/floors.h"
@@ -18,7 +19,7 @@ class FollowedSite {
  public:
   enum class Changes : uint8_t {
     kAll,
-    kWithoutNames,      // no renames or appends, and no removals of delete markers
+    kWithoutNames,      // no renames or appends
     kWithoutDeletions,  // nor any other deletion
   };
   FollowedSite(Env& env, nodes::Client& client, Random random, Tally& tally)
@@ -33,11 +34,22 @@ class FollowedSite {
   Task<Result<void>> put(std::string key, std::string version);
   std::string any_key();
 
+  // Writes a file as `dogfs put` or an appender does, so that it has a made-up ETag.
+  Task<Result<metadata::ObjectVersion>> write_file(std::string key, std::string bytes,
+                                                   bool appends);
+  // Stores what another cluster could have by chance: these bytes, with the id and the ETag of
+  // `twin` at their length, but with an earlier time.
+  Task<Result<void>> put_twin(metadata::ObjectVersion twin, std::string bytes);
+  // The bytes of all versions of a key, the newest first.
+  Task<Result<std::vector<std::string>>> read_versions(std::string key);
+
   // Waits through outages.
   Task<BucketView> view();
 
  private:
   Task<Result<BucketView>> try_to_view();
+  Task<Result<void>> store(std::string key, std::string bytes, nodes::NewObject object);
+  Task<> flip();
   Task<> change_version(std::string key, ViewedVersion version, Changes allowed);
   Task<> change_names(const BucketView* view);
   Task<> append();
@@ -49,6 +61,7 @@ class FollowedSite {
   Tally& tally_;
   bool has_lock_ = false;
   std::string last_key_ = "top";
+  int flips_left_ = 0;  // the next changes give a key two texts in turn
   std::map<std::pair<InodeId, uint64_t>, ViewedVersion> known_;  // by file and count of changes
 };
 

@@ -26,6 +26,24 @@ bool is_undone(const BucketView& primary, const std::string& key, const ViewedVe
          find_viewed(primary, key, version.id) == nullptr;
 }
 
+bool is_null_or_its_copy(const ViewedVersion& version) {
+  return version.id == "null" || version.id.starts_with("null-copy-");
+}
+
+// Without removals, each null version of the primary stays as a copy with an id of its own. Only
+// the newest of them stands for the primary's null version.
+BucketView with_one_null_version(BucketView view) {
+  for (auto& [key, versions] : view) {
+    bool has_null = false;
+    for (ViewedVersion version : std::exchange(versions, {})) {
+      if (is_null_or_its_copy(version)) version.id = "null";
+      if (version.id != "null" || !std::exchange(has_null, true))
+        versions.push_back(std::move(version));
+    }
+  }
+  return view;
+}
+
 std::string describe_viewed(const ViewedVersion* version) {
   if (version == nullptr) return "nothing";
   return version->is_marker ? "a delete marker" : fmt::format("{}", version->facts);
@@ -51,7 +69,19 @@ void ReplicaOracle::add_primary(BucketView view, Instant seen) {
 }
 
 void ReplicaOracle::add_standby(BucketView view, Instant claimed, Instant seen) {
-  standby_.push_back({std::move(view), seen, claimed});
+  BucketView compared = as_compared(view);
+  standby_.push_back({std::move(compared), seen, claimed, std::move(view)});
+}
+
+std::string ReplicaOracle::id_of_copy(const BucketView& standby, const std::string& key,
+                                      const std::string& id) const {
+  if (promises_.removes || id != "null" || !standby.contains(key)) return id;
+  const auto newest = std::ranges::find_if(standby.at(key), is_null_or_its_copy);
+  return newest == standby.at(key).end() ? id : newest->id;
+}
+
+BucketView ReplicaOracle::as_compared(const BucketView& standby) const {
+  return promises_.removes ? standby : with_one_null_version(standby);
 }
 
 // Each fact must be one that the primary had at some time between the claim and the view.
@@ -113,19 +143,20 @@ std::string ReplicaOracle::judge_views() const {
         for (const ViewedVersion& version : versions)
           if (std::string flaw = judge_version(standby, key, version.id); !flaw.empty())
             return flaw;
-    for (const auto& [key, versions] : earlier != nullptr ? *earlier : standby.view)
+    for (const auto& [key, versions] : earlier != nullptr ? *earlier : standby.whole)
       for (const ViewedVersion& version : versions)
         if ((!promises_.removes || is_standbys_own(key, version.id)) &&
-            find_viewed(standby.view, key, version.id) == nullptr && !yields_its_id(key, version) &&
-            !was_undone(key, version, standby.seen))
+            find_viewed(standby.whole, key, version.id) == nullptr &&
+            !yields_its_id(key, version) && !was_undone(key, version, standby.seen))
           return fmt::format("the standby has lost the version {} of {} by {} s", version.id, key,
                              seconds_of_run(standby.seen));
-    earlier = &standby.view;
+    earlier = &standby.whole;
   }
   return {};
 }
 
-std::string ReplicaOracle::judge_end(const BucketView& standby) const {
+std::string ReplicaOracle::judge_end(const BucketView& whole) const {
+  const BucketView standby = as_compared(whole);
   const auto lines_of = [&](const BucketView& view, const std::string& key) {
     std::vector<std::string> lines;
     if (!view.contains(key)) return lines;

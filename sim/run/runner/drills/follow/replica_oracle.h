@@ -39,20 +39,25 @@ class ReplicaOracle {
   // change that is older than `claimed`.
   void add_standby(BucketView view, Instant claimed, Instant seen);
   const BucketView& primary() const { return history_.back().view; }
+  // The id that the copy of a version has in this view of the standby.
+  std::string id_of_copy(const BucketView& standby, const std::string& key,
+                         const std::string& id) const;
 
   // These return the first flaw, or "".
   // Each change that was older than the lag was present or superseded. Unless the follower removes
   // versions, none has vanished.
   std::string judge_views() const;
   // The standby has caught up with the primary's last view.
-  std::string judge_end(const BucketView& standby) const;
+  std::string judge_end(const BucketView& whole) const;
 
  private:
   struct Moment {
     BucketView view;
     Instant seen;
     Instant claimed;
+    BucketView whole = {};  // of the standby, before as_compared()
   };
+  BucketView as_compared(const BucketView& standby) const;
   std::string judge_version(const Moment& standby, const std::string& key,
                             const std::string& id) const;
 
