@@ -46,6 +46,7 @@ FollowRole FollowRole::of(const metadata::Labels& bucket) {
     if (name == "lineage") role.lineage.push_back(value);
     if (name == "removes") role.removes = true;
     if (name == "promoted") role.is_promoted = true;
+    if (name == "promoted") role.former_source = value;
   }
   return role;
 }
@@ -56,8 +57,13 @@ std::string FollowRole::text() const {
   if (follows()) add_follow_member(out, "source", source);
   for (const std::string& identity : lineage) add_follow_member(out, "lineage", identity);
   if (removes) add_follow_member(out, "removes", "");
-  if (is_promoted) add_follow_member(out, "promoted", "");
+  if (is_promoted) add_follow_member(out, "promoted", former_source);
   return out;
+}
+
+std::string FollowRole::origin_of_copies() const {
+  const std::string& address = follows() ? source : former_source;
+  return address.substr(0, address.find('/', address.find('/') + 1));
 }
 
 FollowProgress FollowProgress::of(const metadata::Labels& bucket) {

@@ -24,6 +24,9 @@ inline constexpr std::string_view kImportedLabel = "s3.imported";
 // If HeadBucket has this header, so has its answer: the bucket's identity, and then FollowRole's
 // lineage, with commas between.
 inline constexpr std::string_view kLineageHeader = "x-dogfs-lineage";
+// If GetObject has that header, this header of the answer says that the version was copied from the
+// bucket's present or former primary, and that nobody has written or renamed it since.
+inline constexpr std::string_view kUnchangedCopyHeader = "x-dogfs-unchanged-copy";
 // The selector of the request for a bucket's unfinished files. The answer has native lines.
 inline constexpr std::string_view kUnfinishedSelector = "dogfs-unfinished";
 
@@ -34,10 +37,13 @@ struct FollowRole {
   std::vector<std::string> lineage = {};
   bool removes = false;  // expiries come from the primary, so the lifecycle rules rest
   bool is_promoted = false;
+  std::string former_source = {};  // of a promoted bucket
 
   static FollowRole of(const metadata::Labels& bucket);
   std::string text() const;
   bool follows() const { return !source.empty(); }
+  // "HOST:PORT/BUCKET" of the present or former primary.
+  std::string origin_of_copies() const;
 };
 
 // Where a follower resumes: it compares the keys and prefixes, and reads the events behind the

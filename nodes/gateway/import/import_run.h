@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -74,7 +75,8 @@ struct ImportLink {
   const std::string source;
   RemoteBucket remote;
   ObjectStore objects;
-  uint64_t turn = 0;  // a follower's FollowRole::turn; 0 for a single import
+  uint64_t turn = 0;    // a follower's FollowRole::turn; 0 for a single import
+  std::string primary;  // a follower's FollowRole::lineage[0]; empty unless it follows a DogFS
 };
 
 struct ImportRun {
@@ -104,6 +106,12 @@ struct ImportRun {
   bool is_unfinished = false;   // a follower's run for an open or appended file
   // In a follower's run for one key: the other store's id of each version that has a new id here.
   std::map<std::string, std::string> listed_ids;
+  // On the way back: whether this null version here was written after the other store's.
+  struct LastWrite {
+    metadata::FileVersion here;
+    bool is_here = false;
+  };
+  std::optional<LastWrite> last_write;
   ImportCounts counts;
 };
 

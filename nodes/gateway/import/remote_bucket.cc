@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/outcome.h"
+#include "core/http/date.h"
 #include "core/namespace/api/path.h"
 #include "core/rpc/waits.h"
 #include "nodes/client/events/follow_labels.h"
@@ -75,6 +76,17 @@ std::optional<Checksum> checksum_in_headers(const http::Headers& headers, std::s
       !checksum->second.contains('-') && etag.contains('-'))
     checksum->second += etag.substr(etag.rfind('-'));
   return checksum;
+}
+
+std::optional<s3::ListedObject> object_in_headers(std::string key, const http::Headers& headers,
+                                                  uint64_t size) {
+  s3::ListedObject object{
+      .key = std::move(key), .tag = std::string(headers.get("etag")), .size = size, .latest = true};
+  std::erase(object.tag, '"');
+  const auto seconds = http::parse_http_date(headers.get("last-modified"));
+  if (object.tag.empty() || !seconds) return std::nullopt;
+  object.modified = http::iso_date(*seconds);
+  return object;
 }
 
 }  // namespace
@@ -150,8 +162,8 @@ Task<Result<std::vector<s3::ListedObject>>> RemoteBucket::list_key(std::string k
   }
 }
 
-// Only DogFS is known to do so. A store that refuses the question is another store.
-Task<Result<bool>> RemoteBucket::lists_in_order() {
+// A store that refuses the question is another store.
+Task<Result<bool>> RemoteBucket::is_dogfs() {
   if (!is_dogfs_) {
     const auto asked = co_await lineage();
     if (!asked && (is_transient(asked.error()) || fatal_error())) co_return fail(asked.error());
@@ -190,6 +202,7 @@ Task<Result<std::vector<s3::Tag>>> RemoteBucket::tags(s3::ListedObject object) {
 Task<Result<http::Headers>> RemoteBucket::headers(s3::ListedObject object) {
   S3Request get = request_for_bytes(object);
   if (object.size > 0) get.headers.add("range", "bytes=0-0");
+  if (is_dogfs_.value_or(false)) get.headers.add(kLineageHeader, "1");
   const auto check = range_check(object, 0);
   CO_TRY(answer,
          co_await client_.ask({.request = std::move(get), .check = check, .etag = object.tag}));
@@ -255,6 +268,29 @@ Task<Result<bool>> RemoteBucket::is_gone(std::string key, std::string version, b
   if (answer.error().is(Code::kNotFound)) co_return true;
   if (answer.error().is(Code::kInvalid) && or_bucket) co_return true;
   co_return fail(answer.error());
+}
+
+Task<Result<std::optional<s3::ListedObject>>> RemoteBucket::find_current(std::string key,
+                                                                         bool versions) {
+  const auto answer =
+      co_await client_.ask({{.method = "HEAD", .path = '/' + key}, kAcceptAnyAnswer, true});
+  if (!answer && (is_transient(answer.error()) || fatal_error())) co_return fail(answer.error());
+  if (!answer || !answer->good()) co_return std::optional<s3::ListedObject>();
+  const int64_t size = http::parse_integer(answer->headers.get("content-length")).value_or(-1);
+  if (size < 0) co_return std::optional<s3::ListedObject>();
+  auto object = object_in_headers(std::move(key), answer->headers, static_cast<uint64_t>(size));
+  if (object && versions) object->version = answer->headers.get("x-amz-version-id");
+  co_return object;
+}
+
+Task<Result<std::pair<s3::ListedObject, S3Answer>>> RemoteBucket::read_current(std::string key) {
+  BucketCall call{{.path = '/' + key}, kAcceptAnyAnswer};
+  call.request.headers.add("x-amz-checksum-mode", "ENABLED");
+  CO_TRY(answer, co_await client_.ask(std::move(call)));
+  auto object = object_in_headers(std::move(key), answer.headers, answer.body.size());
+  if (!object || answer.status != 200)
+    co_return fail(Code::kPrecondition, "the object has changed meanwhile");
+  co_return std::pair(*std::move(object), std::move(answer));
 }
 
 Task<Result<OpenedStream>> RemoteBucket::listen(http::Query query) {

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/http/range.h"
@@ -32,8 +33,8 @@ class RemoteBucket {
   Task<Result<s3::ListedPage>> list(std::string prefix, bool versions, http::Query from);
   // The versions of one key, or its object.
   Task<Result<std::vector<s3::ListedObject>>> list_key(std::string key, bool versions);
-  // Whether listings surely have a key's versions and delete markers in their true order.
-  Task<Result<bool>> lists_in_order();
+  // Only DogFS is known to list all keys, and their versions in the true order.
+  Task<Result<bool>> is_dogfs();
   // The headers of a listed version, and at least one byte of the range, unless the version is
   // empty.
   Task<Result<S3Answer>> read(s3::ListedObject object, http::ByteRange range);
@@ -52,6 +53,10 @@ class RemoteBucket {
 
   // --- For followers ---
 
+  // The key's current object, as a listing would show it. Nothing if the store denies having it.
+  Task<Result<std::optional<s3::ListedObject>>> find_current(std::string key, bool versions);
+  // The same for a bucket without versions, with all its bytes.
+  Task<Result<std::pair<s3::ListedObject, S3Answer>>> read_current(std::string key);
   Task<Result<OpenedStream>> listen(http::Query query);
   // The value of kLineageHeader; empty unless the store is a DogFS.
   Task<Result<std::vector<std::string>>> lineage();

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "nodes/gateway/import/bucket_setting.h"
-#include "nodes/gateway/import/import_record.h"
 #include "nodes/gateway/import/listing_merge.h"
+#include "nodes/gateway/objects/import_record.h"
 
 namespace dogfs::nodes {
 namespace {

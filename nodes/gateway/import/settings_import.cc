@@ -8,7 +8,7 @@
 
 #include "core/s3/json_reader.h"
 #include "nodes/gateway/auth/users.h"
-#include "nodes/gateway/import/import_record.h"
+#include "nodes/gateway/objects/import_record.h"
 
 namespace dogfs::nodes {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "nodes/gateway/import/bucket_setting.h"
-#include "nodes/gateway/import/import_record.h"
 #include "nodes/gateway/import/import_run.h"
+#include "nodes/gateway/objects/import_record.h"
 
 namespace dogfs::nodes {
 

@@ -11,8 +11,8 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "nodes/client/events/follow_labels.h"
-#include "nodes/gateway/import/import_record.h"
 #include "nodes/gateway/import/remote_object.h"
+#include "nodes/gateway/objects/import_record.h"
 #include "nodes/gateway/objects/object_file_source.h"
 
 namespace dogfs::nodes {
@@ -261,12 +261,24 @@ Task<Result<s3::Encryption>> encryption_for_copy(ImportRun& run, http::Headers h
   co_return s3::Encryption();
 }
 
+// A busy key without versions may change between each listing and its read. A follower then takes
+// the object that it finds, if that comes in one answer.
+Task<Result<S3Answer>> read_first_range(ImportRun& run, s3::ListedObject* there) {
+  auto first = co_await run.remote.read(run.as_listed(*there), {0, kRemoteRangeBytes});
+  if (first || !first.error().is(Code::kPrecondition) || !run.follows() || run.with_versions ||
+      there->size > kUncountedCopyBytesMax)
+    co_return first;
+  CO_TRY(current, co_await run.remote.read_current(there->key));
+  *there = std::move(current.first);
+  co_return std::move(current.second);
+}
+
 // The default retention applies if the other bucket lacks object lock or hides its retentions.
 Task<Result<void>> import_object(ImportRun& run, s3::ListedObject there,
                                  metadata::ObjectConditions conditions) {
   CopyMemory memory;
   co_await memory.take(run.request.memory, there.size);
-  CO_TRY(first, co_await run.remote.read(run.as_listed(there), {0, kRemoteRangeBytes}));
+  CO_TRY(first, co_await read_first_range(run, &there));
   const http::Headers& headers = first.headers;
   CO_TRY(labels, co_await read_remote_labels(run, there, headers, false));
   CO_TRY(checksum, co_await run.remote.checksum(run.as_listed(there), headers));
@@ -377,6 +389,7 @@ Task<Result<std::optional<metadata::ObjectVersion>>> find_version_here(ImportRun
 
 bool is_newer_here(const ImportRun& run, const s3::ListedObject& there,
                    const metadata::ObjectVersion& here) {
+  if (run.last_write && run.last_write->here == here.file_version()) return run.last_write->is_here;
   if (here.delete_marker || has_imported_bytes(here)) return false;
   const int64_t lead = here.modified.seconds() - http::parse_iso_date(there.modified).value_or(0);
   return lead > 0 || (lead == 0 && (!run.follows() || run.keeps_all()));
@@ -506,6 +519,16 @@ Task<Result<void>> update_imported_version(ImportRun& run, s3::ListedObject ther
   }
   co_await report_uncopied_acl(run, there);
   ++count;
+  co_return Result<void>();
+}
+
+Task<Result<void>> hide_imported_version(ImportRun& run, metadata::ObjectVersion here) {
+  ObjectRequest request = request_if_unchanged(run, here);
+  request.version.clear();
+  ObjectDeletion marker{
+      .marker = fmt::format("hidden-{:016x}", run.env.random().next()),
+      .modified = time_of_imported_marker(run.source, here.key, run.env.wall_now())};
+  CO_TRY_VOID(from_s3(co_await run.objects.remove(request, std::move(marker))));
   co_return Result<void>();
 }
 

@@ -13,8 +13,8 @@ namespace dogfs::nodes {
 Task<Result<std::optional<metadata::ObjectVersion>>> find_version_here(ImportRun& run,
                                                                        std::string key,
                                                                        std::string id);
-// Whether `here` was written in this cluster, and not before `there`. In the same second, the
-// primary of a mirror wins.
+// Whether `here` was written in this cluster, and not before `there`. Except on the way back, their
+// times decide. In the same second, the primary of a mirror wins.
 bool is_newer_here(const ImportRun& run, const s3::ListedObject& there,
                    const metadata::ObjectVersion& here);
 
@@ -39,6 +39,8 @@ Task<Result<void>> adopt_version(ImportRun& run, metadata::ObjectVersion here);
 // Brings the changes of headers, tags and locks. Changes that were made here stay, and are named.
 Task<Result<void>> update_imported_version(ImportRun& run, s3::ListedObject there,
                                            metadata::ObjectVersion here);
+// Puts a delete marker above the current version.
+Task<Result<void>> hide_imported_version(ImportRun& run, metadata::ObjectVersion here);
 // Overrides only those legal holds and governance retentions that the import has brought.
 Task<Result<void>> remove_imported_version(ImportRun& run, metadata::ObjectVersion here);
 

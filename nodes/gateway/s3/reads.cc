@@ -15,6 +15,7 @@
 #include "nodes/gateway/http/download.h"
 #include "nodes/gateway/http/transfer_options.h"
 #include "nodes/gateway/objects/growing_files.h"
+#include "nodes/gateway/objects/import_record.h"
 #include "nodes/gateway/objects/object_labels.h"
 #include "nodes/gateway/s3/answers.h"
 #include "nodes/gateway/s3/encryption.h"
@@ -54,6 +55,9 @@ http::Headers object_headers(const S3Call& call, const ObjectVersion& object) {
   headers.set("last-modified", http::http_date(object.modified.seconds()));
   headers.set("accept-ranges", "bytes");
   if (has_imported_bytes(object)) headers.set("x-amz-replication-status", "REPLICA");
+  if (call.headers.has(kLineageHeader) &&
+      was_imported_from(FollowRole::of(call.bucket().info.labels).origin_of_copies(), object))
+    headers.set(kUnchangedCopyHeader, "true");
   return headers;
 }
 

@@ -57,6 +57,18 @@ TEST_CASE("a running key is compared again after its own event, and after that o
   }
 }
 
+TEST_CASE("a key whose comparisons are overtaken by its changes is soon compared again") {
+  WorkList work("", follow_time(0));
+  add_key_event(work, "busy", 0);
+  for (int second = 1; second < 20; ++second) {
+    REQUIRE(work.next_due(second == 1 ? FollowLane::kKeys : FollowLane::kRetries) <=
+            follow_time(second));
+    const auto job = work.begin(second == 1 ? FollowLane::kKeys : FollowLane::kRetries);
+    add_key_event(work, "busy", second);
+    work.end(job.work, false, follow_time(second));
+  }
+}
+
 TEST_CASE("a key that keeps failing is stored by name, and frees the cursor but not the lag") {
   WorkList work("", follow_time(0));
   const std::string key = "bad:1: key";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/namespace/api/objects/key_path.h"
 #include "core/namespace/api/path.h"
 #include "nodes/gateway/import/listing_merge.h"
 
@@ -41,6 +42,7 @@ void Comparisons::take_settings(const ImportRun& settings, Instant begun) {
   settings_read_ = begun;
   bucket_ = settings.bucket;
   with_versions_ = settings.with_versions;
+  is_way_back_ = settings.is_way_back;
   settings_outdated_.reset();
   changed_.notify();
   ready_.notify();
@@ -49,6 +51,7 @@ void Comparisons::take_settings(const ImportRun& settings, Instant begun) {
 void Comparisons::prepare(ImportRun& run) const {
   run.bucket = bucket_;
   run.with_versions = with_versions_;
+  run.is_way_back = is_way_back_;
 }
 
 void Comparisons::report_news(const ImportCounts& counts) {
@@ -99,7 +102,16 @@ Task<> Comparisons::perform(WorkList::Lane lane, WorkList::Job job) {
 
 // Versions are listed even if the bucket is believed to have none, since settings give no event.
 Task<Result<void>> Comparisons::list_and_import(ImportRun& run, WorkList::Job job) {
+  if (const auto valid = metadata::names_of_key(job.work.name); !valid) {
+    run.add_refusal(metadata::shown(job.work.name), valid.error().in("S3 cannot name this file"));
+    co_return Result<void>();
+  }
   CO_TRY(versions, co_await link_.remote.list_key(job.work.name, !run.request.latest_only));
+  // MinIO serves the keys below another object, such as a/b beside a, but does not list them.
+  if (versions.empty() && link_.primary.empty() && !job.work.name.ends_with('/')) {
+    CO_TRY(unlisted, co_await link_.remote.find_current(job.work.name, !run.request.latest_only));
+    if (unlisted) versions.push_back(*std::move(unlisted));
+  }
   RemoteKey key{job.work.name, std::move(versions), std::move(job.cause.versions)};
   if (!run.with_versions && shows_versioning(key)) {
     if (!with_versions_) settings_outdated_.set();
@@ -158,6 +170,18 @@ Task<Result<void>> Comparisons::compare_prefix(ImportRun& run, WorkList::Job job
     from = page.next;
     CO_TRY_VOID(co_await merge.add_page(std::move(page)));
   } while (!from.empty());
+  co_return Result<void>();
+}
+
+Task<Result<void>> Comparisons::add_unfinished_files(Instant since) {
+  CO_TRY(lines, co_await link_.remote.list_unfinished(link_.request.from.prefix));
+  for (s3::NativeLine& line : lines) {
+    const bool is_prefix = line.kind != s3::NativeLine::Kind::kKey;
+    if (is_prefix && line.key.size() <= link_.request.from.prefix.size())
+      work_.add_listing(since, link_.env.now());
+    else
+      work_.add({is_prefix, std::move(line.key)}, since, link_.env.now());
+  }
   co_return Result<void>();
 }
 

@@ -21,6 +21,8 @@ class Comparisons {
   Task<> run();
   // Compares the files that the primary is still writing. Their failures do not count.
   Task<> compare_unfinished_files();
+  // Adds those files to the work, so that the lag covers their changes before `since`.
+  Task<Result<void>> add_unfinished_files(Instant since);
 
   // Comparisons begin only while the primary is connected, and its settings are known.
   void set_connected(bool connected);
@@ -58,6 +60,7 @@ class Comparisons {
   bool is_connected_ = false;
   BucketPointer bucket_;
   bool with_versions_ = false;
+  bool is_way_back_ = false;
   Instant settings_read_;
   Instant lock_seen_ = kNever;  // when a version first needed the object lock that the bucket lacks
   WallTime compared_;

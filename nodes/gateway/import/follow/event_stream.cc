@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/http/date.h"
 #include "core/s3/json_reader.h"
 
 namespace dogfs::nodes {
@@ -13,8 +14,6 @@ namespace {
 constexpr size_t kEventLineBytesMax = limits::kMiB;
 constexpr Duration kHeartbeatLatenessMax = 1500ms;
 constexpr Duration kDriftedStreamAgeMin = 20s;
-// MinIO sends an event after its answer to the writer, and dates no ping.
-constexpr Duration kMinioEventDelay = 500ms;
 
 using LineKind = s3::NativeLine::Kind;
 
@@ -28,8 +27,19 @@ std::string text_in_record(const nlohmann::json& record, std::initializer_list<c
   return at->is_string() ? at->get<std::string>() : "";
 }
 
+std::optional<WallTime> time_of_record(const nlohmann::json& record) {
+  const std::string text = text_in_record(record, {"eventTime"});
+  const auto seconds = http::parse_iso_date(text);
+  if (!seconds || *seconds < 0 || *seconds > UINT32_MAX) return std::nullopt;
+  const std::string fraction = text.contains('.') ? text.substr(text.find('.') + 1, 3) : "";
+  const int64_t milliseconds = fraction.size() == 3 ? http::parse_integer(fraction).value_or(0) : 0;
+  return WallTime{((*seconds * 1000) + milliseconds) * 1'000'000};
+}
+
+}  // namespace
+
 // A line that cannot be read may have named any key. Earlier releases of DogFS add trees and gaps.
-void add_minio_line(std::string_view text, std::vector<StreamLine>& lines) {
+void EventStream::add_minio_line(std::string_view text, std::vector<StreamLine>& lines) {
   if (text.find_first_not_of(" \r") == std::string_view::npos) return;
   const auto json = s3::read_json_object(text);
   if (!json) {
@@ -39,6 +49,7 @@ void add_minio_line(std::string_view text, std::vector<StreamLine>& lines) {
   const auto records = json->find("Records");
   if (records == json->end() || !records->is_array()) return;
   for (const nlohmann::json& record : *records) {
+    pace_.hear_record(time_of_record(record), env_.now());
     StreamLine& line = lines.emplace_back();
     line.event = text_in_record(record, {"eventName"});
     line.key = text_in_record(record, {"s3", "object", "key"});
@@ -49,11 +60,10 @@ void add_minio_line(std::string_view text, std::vector<StreamLine>& lines) {
   }
 }
 
-}  // namespace
-
 Task<Result<void>> EventStream::request(http::Query query) {
   query.emplace_back("ping", "1");
   opened_ = our_anchor_ = env_.now();
+  pace_ = MinioPace(opened_);
   CO_TRY(opened, co_await remote_.listen(std::move(query)));
   is_native_ = opened.headers.has(s3::kNativeEventsHeader);
   // A store that does not know the request lists the bucket.
@@ -124,8 +134,10 @@ Task<Result<std::vector<StreamLine>>> EventStream::read() {
     co_return fail(Code::kUnavailable, "the primary's events have a line of over {} bytes",
                    kEventLineBytesMax);
   if (!is_native_ && unread_.empty()) {
+    if (lines.empty()) pace_.hear_ping(env_.now());
+    if (pace_.take_suspected_loss()) lines.emplace_back().kind = LineKind::kGap;
     lines.emplace_back().kind = LineKind::kHeartbeat;
-    lines.back().sent_through = env_.now() - kMinioEventDelay;
+    lines.back().sent_through = pace_.through();
   }
   co_return lines;
 }

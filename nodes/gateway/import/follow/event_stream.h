@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/s3/events/native_line.h"
+#include "nodes/gateway/import/follow/minio_pace.h"
 #include "nodes/gateway/import/remote_bucket.h"
 
 namespace dogfs::nodes {
@@ -36,6 +37,7 @@ class EventStream {
 
  private:
   Task<Result<void>> request(http::Query query);
+  void add_minio_line(std::string_view text, std::vector<StreamLine>& lines);
   Result<void> add_native_line(std::string_view text, std::vector<StreamLine>& lines);
 
   Env& env_;
@@ -49,6 +51,7 @@ class EventStream {
   // The primary's clock showed `their_anchor_` no earlier than at `our_anchor_`.
   std::optional<WallTime> their_anchor_;
   Instant our_anchor_;
+  MinioPace pace_{Instant()};
 };
 
 }  // namespace dogfs::nodes

@@ -43,6 +43,7 @@ FollowerTurn::FollowerTurn(ImportLink& link, const FollowRequest& request, Start
       role_(std::move(start.role)),
       stored_(std::move(start.progress)),
       work_(link.request.from.prefix, stored_completion(env_, stored_, link.request)) {
+  link_.primary = role_.lineage.empty() ? "" : role_.lineage[0];
   if (stored_.mode != follow_mode_of(link.request)) return;
   work_.advance(stored_.cursor, {});
   for (const std::string& key : stored_.keys) work_.add({false, key}, work_.through(), env_.now());
@@ -109,6 +110,7 @@ Task<Result<PrimaryFacts>> FollowerTurn::check_primary_again() {
   role.lineage = facts->lineage;
   CO_TRY_VOID(co_await store_label(std::string(kFollowRoleLabel), role.text()));
   role_ = std::move(role);
+  link_.primary = role_.lineage[0];
   co_return facts;
 }
 
@@ -331,7 +333,10 @@ Task<CheckFindings> FollowerTurn::check_bucket(Instant asked) {
   const auto is_gone = [&] { return seen_gone_ >= asked; };
   while (!is_gone() && !comparisons_.is_connected()) co_await env_.sleep(kCheckLooksEvery);
   if (!is_native_) work_.add_listing(asked, env_.now());
+  while (!is_gone() && is_native_ && !co_await comparisons_.add_unfinished_files(asked))
+    co_await env_.sleep(kSettingsRetriedAfter);
   work_.retry_refused(asked, env_.now());
+  work_.retry_now(env_.now());
   comparisons_.changed().notify();
   while (!is_gone() && work_.complete() <= asked) co_await env_.sleep(kCheckLooksEvery);
   settings_wanted_ = env_.now();

@@ -71,7 +71,10 @@ Task<Result<void>> promote_bucket(Env& env, Client& client, std::string bucket) 
                   metadata::shown(bucket));
     if (role.follows() && !role.lineage.empty())
       role.lineage = {as_former_primary(role.lineage[0])};
-    role = {.turn = role.turn, .lineage = role.lineage, .is_promoted = true};
+    role = {.turn = role.turn,
+            .lineage = role.lineage,
+            .is_promoted = true,
+            .former_source = role.follows() ? role.source : role.former_source};
     return {};
   };
   CO_TRY_VOID(co_await begin_follow_turn(client, objects, bucket, promote));

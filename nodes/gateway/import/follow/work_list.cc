@@ -128,8 +128,11 @@ void WorkList::end(const FollowWork& work, bool succeeded, Instant now, std::str
     if (!entry.waiting) entry.due += kFollowRetries.after(entry.failures - 1);
     merge_causes(entry.waiting, WorkCause());
   } else if (!succeeded) {
-    // A change during the comparison is the likely reason of a first failure.
-    if (!entry.waiting || entry.failures > 1) entry.due += kFollowRetries.after(entry.failures - 1);
+    // A change during the comparison is the likely reason of its failure.
+    if (!entry.waiting)
+      entry.due += kFollowRetries.after(entry.failures - 1);
+    else if (entry.failures > 1)
+      entry.due += kFollowRetries.after(0);
     if (cause.record == WorkRecord::kByItsPrefix) cause.record = WorkRecord::kByName;
     cause.since = std::min(cause.since, through_);
     cause.versions.reset();

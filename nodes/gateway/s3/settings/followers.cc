@@ -16,7 +16,7 @@
 namespace dogfs::nodes::s3api {
 namespace {
 
-// Files beyond this bound reach a follower only when they are finished.
+// Beyond this bound the answer ends with a gap. Those files follow when they are finished.
 constexpr size_t kUnfinishedAnswerBytesMax = limits::kMiB;
 
 std::string lines_of_unfinished_files(const metadata::UnfinishedFiles& files,
@@ -61,6 +61,9 @@ Task<Done> list_unfinished(S3Call& call) {
     query.after = page.value.next.value_or(metadata::FileHandle());
     if (!page.value.next) query.group = page.value.next_group;
   }
+  if (query.group < metadata::kSlots)
+    lines +=
+        s3::write_native_line(s3::NativeLine::of({.kind = metadata::ChangeKind::kGap}, "")) + '\n';
   co_return co_await call.answer_document(std::move(lines), "application/x-ndjson");
 }
 

@@ -13,6 +13,7 @@
 #include "nodes/client/events/event_feed.h"
 #include "nodes/client/events/followed_buckets.h"
 #include "nodes/gateway/gateway.h"
+#include "nodes/gateway/import/follow/final_check.h"
 #include "nodes/gateway/import/follow/follower.h"
 #include "nodes/gateway/import/follow/standby_role.h"
 #include "sim/run/runner/drills/drill.h"
@@ -27,10 +28,11 @@ namespace {
 constexpr Duration kFollowFaultsFor = 14s;
 constexpr Duration kFollowCatchUpWithin = 60s;
 constexpr Duration kStandbyViewedEvery = 250ms;
+// The oracle leaves these keys alone.
 constexpr const char* kTwinKey = "own-twin";
+constexpr const char* kLateKey = "own-late";
+constexpr const char* kLastRecordKey = "own-record";
 static_assert(std::string_view(kTwinKey).starts_with(kStandbysOwnPrefix));
-constexpr nodes::FollowTimes kDrilledFollowTimes{
-    .store_progress = 150ms, .unfinished_files = 1s, .settings = 4s};
 
 using SiteChanges = FollowedSite::Changes;
 
@@ -104,7 +106,7 @@ class FollowDrill {
                                   .to = kFollowedBucket,
                                   .removes = promises_.removes,
                                   .copies_markers = promises_.copies_markers},
-                                 kDrilledFollowTimes};
+                                 times_};
     request.import.report = [this, &env](const std::string& line) {
       env.log().info("{}", line);
       if (line.starts_with("comparing all keys")) ++whole_comparisons_;
@@ -289,7 +291,7 @@ class FollowDrill {
     }
     co_await env.sleep(1500ms);
     const uint64_t before = follower_changes_;
-    co_await env.sleep(kDrilledFollowTimes.settings + 1s);
+    co_await env.sleep(times_.settings + 1s);
     if (before > 0 && follower_changes_ == before) co_return Result<void>();
     co_return fail(Code::kCorrupt, "an idle follower made {} changes", follower_changes_ - before);
   }
@@ -321,15 +323,37 @@ class FollowDrill {
     co_return has_id ? std::vector{promoted, old} : std::vector{promoted};
   }
 
+  // A planned switch: after the final check the standby also has the files that are unfinished.
+  Task<Result<void>> check_finally(Env& env, FollowedSite& primary, FollowedSite& standby) {
+    CO_TRY_VOID(co_await primary.write_file(kLateKey, "reached the standby", false));
+    CO_TRY_VOID(co_await primary.write_file(kLastRecordKey, "the last record", true));
+    nodes::FinalCheck check(standby.client());
+    for (const Instant end = world().now() + kFollowCatchUpWithin;; co_await env.sleep(50ms)) {
+      std::vector<std::string> buckets{kFollowedBucket};
+      CO_TRY(answers, co_await check.poll(std::move(buckets), nodes::CheckScope::kBucket));
+      if (!answers.empty() && answers.begin()->second.count == 0) break;
+      if (!answers.empty()) co_return fail(Code::kCorrupt, "{}", answers.begin()->second.text);
+      if (world().now() > end) co_return fail(Code::kDeadline, "the final check does not end");
+    }
+    CO_TRY(copies, co_await standby.read_versions(kLastRecordKey));
+    if (copies.empty()) co_return fail(Code::kCorrupt, "the final check has missed a record");
+    co_return Result<void>();
+  }
+
   Task<Result<void>> fail_over(Env& env, FollowedSite& old_primary, FollowedSite& standby) {
     start_soon(*returner_);
     CO_TRY_VOID(co_await await_refusals(env, 1, "one direction"));
+    CO_TRY_VOID(co_await check_finally(env, old_primary, standby));
     CO_TRY_VOID(co_await nodes::promote_bucket(env, standby.client(), kFollowedBucket));
     CO_TRY_VOID(co_await await_refusals(env, followers_.size(), "was promoted"));
     for (int i = 0; i < 8; ++i) co_await change_once(standby, SiteChanges::kWithoutDeletions);
+    CO_TRY_VOID(co_await old_primary.put_dated_back(kLateKey, "never reached it"));
     CO_TRY(twins, co_await make_twins(old_primary, standby));
     start_soon(*returner_);
     CO_TRY_VOID(co_await await_lag(env, old_primary));
+    CO_TRY(late, co_await old_primary.read_versions(kLateKey));
+    if (late.empty() || late.front() != "never reached it")
+      co_return fail(Code::kCorrupt, "the way back has undone the primary's last write");
     CO_TRY(kept, co_await old_primary.read_versions(kTwinKey));
     if (kept != twins)
       co_return fail(Code::kCorrupt, "two files had one ETag; the way back made {} of them, not {}",
@@ -351,7 +375,7 @@ class FollowDrill {
     for (int i = 0; i < 10; ++i) co_await change_once(primary, SiteChanges::kAll);
     for (Host* follower : followers_) start_soon(*follower);
     CO_TRY_VOID(co_await await_lag(env, standby));
-    co_await env.sleep(2 * kDrilledFollowTimes.store_progress);
+    co_await env.sleep(2 * times_.store_progress);
     const uint64_t first_comparisons = whole_comparisons_;
     const auto caught_up = co_await with_background(env, watch_standby(env, standby),
                                                     change_under_faults(env, primary, standby));
@@ -376,16 +400,20 @@ class FollowDrill {
 
   ReplicaOracle::Promises generate_promises() {
     const bool removes = random_.chance(3, 5);
-    return {removes, removes || random_.chance(1, 2)};
+    const bool copies_markers = removes || random_.chance(1, 2);
+    return {removes, copies_markers, removes || (copies_markers && has_versions_)};
   }
 
   Random random_;
-  const ReplicaOracle::Promises promises_ = generate_promises();
   const bool has_versions_ = random_.chance(3, 4);
+  const ReplicaOracle::Promises promises_ = generate_promises();
   const bool has_lock_ = has_versions_ && random_.chance(1, 3);
   const bool switches_versioning_ = !has_lock_ && random_.chance(1, 2);
   // The standby's own versions go to the keys that it copies.
   const bool shares_keys_ = has_versions_ && !switches_versioning_ && random_.chance(1, 2);
+  // As in the product, unfinished files may follow much later than a final check.
+  const nodes::FollowTimes times_{
+      .store_progress = 150ms, .unfinished_files = random_.chance(1, 2) ? 1s : 6s, .settings = 4s};
   const Duration distance_ = random_pause(10, 60);
   DrillFixture fixture_;
   RaftWatch standby_watch_;

@@ -28,6 +28,8 @@ ViewedVersion view_of_version(const metadata::ObjectVersion& version) {
   return out;
 }
 
+WallTime hour_before(WallTime time) { return {time.nanoseconds - Duration(1h).count()}; }
+
 }  // namespace
 
 Task<Result<void>> FollowedSite::create_bucket(bool has_versions, bool has_lock) {
@@ -106,7 +108,25 @@ Task<Result<void>> FollowedSite::put(std::string key, std::string version) {
   set_label(object.labels, metadata::LabelKind::kHeader, "x-amz-meta-dog",
             std::to_string(random_.below(100)));
   if (random_.chance(1, 3)) set_label(object.labels, metadata::LabelKind::kTag, "first", "a +b");
+  if (random_.chance(1, 6)) object.transfer.modified = hour_before(env_.wall_now());
   co_return co_await store(std::move(key), std::move(bytes), std::move(object));
+}
+
+Task<Result<void>> FollowedSite::put_dated_back(std::string key, std::string bytes) {
+  nodes::NewObject object;
+  object.transfer.modified = hour_before(env_.wall_now());
+  co_return co_await store(std::move(key), std::move(bytes), std::move(object));
+}
+
+Task<> FollowedSite::touch() {
+  metadata::SetAttributes change;
+  change.path = fmt::format("/{}/{}", kFollowedBucket, kTouchedKey);
+  change.modified = hour_before(env_.wall_now());
+  if (random_.chance(2, 3) && co_await client_.set_attributes(std::move(change)))
+    ++tally_["drill_follow_touches"];
+  else
+    std::ignore =
+        co_await write_file(std::string(kTouchedKey), std::to_string(random_.next()), false);
 }
 
 // The pause lets a follower copy each text, mostly within the same second.
@@ -135,7 +155,7 @@ Task<Result<void>> FollowedSite::put_twin(metadata::ObjectVersion twin, std::str
   if (twin.version != metadata::kNullVersion) object.version = twin.version;
   if (bytes.size() != twin.length) twin.etag = metadata::etag_at_length(twin.etag, bytes.size());
   set_label(object.labels, metadata::LabelKind::kHeader, metadata::kEtagLabel, twin.etag);
-  object.transfer.modified = WallTime{twin.modified.nanoseconds - Duration(1min).count()};
+  object.transfer.modified = hour_before(twin.modified);
   co_return co_await store(std::move(twin.key), std::move(bytes), std::move(object));
 }
 
@@ -218,7 +238,9 @@ Task<> FollowedSite::change(const BucketView* view, Changes allowed) {
   if (kind < 6 && !view->empty()) {
     if (!view->contains(key))
       key = std::next(view->begin(), static_cast<ptrdiff_t>(random_.below(view->size())))->first;
-    if (key.starts_with(kStandbysOwnPrefix) || key.starts_with(kAppendedKeyPrefix)) co_return;
+    if (key.starts_with(kStandbysOwnPrefix) || key.starts_with(kAppendedKeyPrefix) ||
+        key == kTouchedKey)
+      co_return;
     const std::vector<ViewedVersion>& versions = view->at(last_key_ = key);
     co_await change_version(key, versions[random_.below(versions.size())], allowed);
   } else if (kind < 8 && !view->empty() && allowed == Changes::kAll) {
@@ -228,6 +250,8 @@ Task<> FollowedSite::change(const BucketView* view, Changes allowed) {
   } else if (kind < 12 && allowed != Changes::kWithoutDeletions) {
     nodes::ObjectRequest request{kFollowedBucket, key};
     std::ignore = co_await objects_.remove(request);
+  } else if (kind == 13) {
+    co_await touch();
   } else if (kind == 12) {
     std::ignore = co_await write_file(key, std::to_string(random_.next()), false);
   } else {

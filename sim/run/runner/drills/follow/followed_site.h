@@ -32,6 +32,8 @@ class FollowedSite {
   // Makes one generated change of the bucket, which has this view. The cluster may refuse it.
   Task<> change(const BucketView* view, Changes allowed);
   Task<Result<void>> put(std::string key, std::string version);
+  // Stores these bytes with a time an hour ago, as `cp -p` may.
+  Task<Result<void>> put_dated_back(std::string key, std::string bytes);
   std::string any_key();
 
   // Writes a file as `dogfs put` or an appender does, so that it has a made-up ETag.
@@ -50,6 +52,7 @@ class FollowedSite {
   Task<Result<BucketView>> try_to_view();
   Task<Result<void>> store(std::string key, std::string bytes, nodes::NewObject object);
   Task<> flip();
+  Task<> touch();
   Task<> change_version(std::string key, ViewedVersion version, Changes allowed);
   Task<> change_names(const BucketView* view);
   Task<> append();

@@ -1,4 +1,4 @@
-#include "nodes/gateway/import/import_record.h"
+#include "nodes/gateway/objects/import_record.h"
 
 #include <algorithm>
 
