@@ -20,6 +20,11 @@ constexpr size_t kForgivenFailuresPerShard = 3;
 // The probes of a read together fetch this share of its length, or the minimum each.
 constexpr uint64_t kBytesPerProbed = 20;
 constexpr uint64_t kProbeBytesMin = 16 * limits::kKiB;
+// On a narrow link less suffices: the bytes that the present rate moves in this time, or in these
+// round trips, but enough to keep a connection busy.
+constexpr Duration kProbedTime = 125ms;
+constexpr int kProbedRoundTrips = 4;
+constexpr uint64_t kBusyProbeBytes = limits::kSharedReadBytesMax + (4 * limits::kKiB);
 // A finished read counts as slow only if other shards would have saved this much time.
 constexpr Duration kSavedTimeMin = 100ms;
 
@@ -140,7 +145,11 @@ void BlockReader::probe_link(Progress& progress, const Progress::UnderWay& asked
       now - asked.begun < parts_.health.hedge_after(parts_.hedge) || !progress.probes.empty() ||
       !parts_.health.downlink().take_probe_turn(link_rate, now))
     return;
-  const uint64_t share = std::max(asked.range.length / kBytesPerProbed / spare, kProbeBytesMin);
+  const Duration round_trip = parts_.reads.rpc().estimate(asked.read->server()).round_trip_min;
+  const auto time_ms =
+      static_cast<uint64_t>(to_ms(std::max(kProbedTime, kProbedRoundTrips * round_trip)));
+  const uint64_t share = std::clamp(asked.range.length / kBytesPerProbed / spare, kProbeBytesMin,
+                                    std::max(link_rate * time_ms / 1000, kBusyProbeBytes));
   const ec::ByteRange range{asked.range.offset, std::min(asked.range.length, share)};
   for (const metadata::LocatedShard& other : block_.shards) {
     auto address = Address::parse(other.address);

@@ -5,6 +5,7 @@
 #include "core/base/backoff.h"
 #include "core/env/nursery.h"
 #include "core/rpc/client.h"
+#include "core/rpc/waits.h"
 #include "nodes/client/read/block_check.h"
 #include "nodes/transport/overload/space_wait.h"
 #include "nodes/transport/server_health.h"
@@ -23,6 +24,24 @@ constexpr size_t kBlocksAtOnce = 2;
 constexpr int kAttemptsMax = 4;
 constexpr int kSpaceWaitsMax = 32;  // other writers may take the space that has come back
 constexpr Backoff kPlacementBackoff(300ms, 2400ms);
+// A leader that was cut off calls sound servers suspect, until their next heartbeats get through.
+constexpr Duration kServersReturnWithin = waits::kAnswer + waits::kSuspectAfter;
+constexpr Backoff kAllocationBackoff(200ms, 800ms);
+
+Task<Result<Session::At<metadata::BlocksAllocated>>> allocate_patiently(
+    PutParts parts, metadata::AllocateBlocks wanted) {
+  const Instant end =
+      parts.env.now() + std::min(kServersReturnWithin, parts.options.operation_limit);
+  for (Backoff pauses = kAllocationBackoff;;) {
+    wanted.failed = parts.health.missed_servers(parts.env.now());
+    auto allocated = co_await parts.session.execute_for<metadata::BlocksAllocated>(wanted);
+    const Duration pause = pauses.next();
+    if (allocated || !allocated.error().is(Code::kUnavailable) ||
+        !allocated.error().is(ErrorReason::kNone) || parts.env.now() + pause > end)
+      co_return allocated;
+    co_await parts.env.sleep(pause);
+  }
+}
 
 }  // namespace
 
@@ -175,14 +194,12 @@ Task<Result<void>> FileWriter::allocate() {
 Task<Result<std::vector<metadata::PlacedBlock>>> FileWriter::place(uint64_t file_offset,
                                                                    std::vector<uint64_t> lengths) {
   const size_t count = lengths.size();
-  CO_TRY(allocated,
-         co_await parts_.session.execute_for<metadata::BlocksAllocated>(
-             metadata::AllocateBlocks{.file = upload_.file,
-                                      .epoch = upload_.epoch,
-                                      .file_offset = file_offset,
-                                      .lengths = std::move(lengths),
-                                      .takes_stand_in = true,
-                                      .failed = parts_.health.missed_servers(parts_.env.now())}));
+  metadata::AllocateBlocks wanted{.file = upload_.file,
+                                  .epoch = upload_.epoch,
+                                  .file_offset = file_offset,
+                                  .lengths = std::move(lengths),
+                                  .takes_stand_in = true};
+  CO_TRY(allocated, co_await allocate_patiently(parts_, std::move(wanted)));
   const placement::Policy& policy = allocated.value.policy;
   if (policy != upload_.policy && !policy.replicated())
     co_return fail(Code::kCorrupt, "the metadata server placed blocks as {}, not as {}",

@@ -217,6 +217,19 @@ TEST_CASE("a put whose source is slow keeps its lease") {
   CHECK_EQ(code_of(outcome.put), "ok");
 }
 
+TEST_CASE("a put waits a moment for servers that the leader has not heard") {
+  LocalCluster cluster({});
+  for (int i = 1; i <= 5; ++i) cluster.chunk(i).crash();
+  cluster.world.run_for(3s);
+  const auto bytes = pattern(2 * kMiB, 3);
+  Outcome outcome;
+  cluster.start([&](Env&, Client& client) { return put(client, "/f", bytes, outcome); });
+  cluster.world.run_for(1s);
+  for (int i = 1; i <= 5; ++i) cluster.chunk(i).boot();
+  REQUIRE(cluster.finish(60s));
+  CHECK_EQ(code_of(outcome.put), "ok");
+}
+
 TEST_CASE("with too many hung disks a put ends, refused") {
   LocalCluster cluster({});
   const auto refuse_stand_ins = [](Env&, Client& client) -> Task<> {

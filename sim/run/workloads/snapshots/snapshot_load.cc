@@ -176,8 +176,7 @@ class SnapshotLoad final : public WorkloadRun {
   static Task<Result<std::unique_ptr<nodes::Appender>>> open_log(OperatorClients clients,
                                                                  std::string path) {
     const metadata::Label fill{.name = std::string(kFillLabel), .value = "r"};
-    co_return co_await clients.client.open_append(path,
-                                                  {.attributes = {.labels = {fill}}, .limit = 5s});
+    co_return co_await clients.client.open_append(path, {.attributes = {.labels = {fill}}});
   }
 
   // Appends during a snapshot. A second file opens while the first is being sealed, and stays open.
