@@ -14,6 +14,7 @@
 #include "core/namespace/store/tables.h"
 #include "nodes/chunk/chunk_node.h"
 #include "nodes/client/appender.h"
+#include "nodes/client/events/event_feed.h"
 #include "nodes/client/procedures/conversions.h"
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/gateway/objects/lifecycle_sweeper.h"
@@ -461,6 +462,30 @@ class ClassDrill {
     return fixture_.violations().empty();
   }
 
+  static ClassStep watch_tiered_bucket(OperatorClients clients) {
+    co_return co_await nodes::change_feed(clients.client, {fmt::format("/{}", kTieredBucket)});
+  }
+
+  // Each object that has moved gives one event, however many log entries its transition took.
+  static ClassStep check_transition_events(OperatorClients clients) {
+    std::map<std::string, int> missing;
+    const metadata::ObjectsQuery query{{kTieredBucket}, {.prefix = "old/"}};
+    CO_TRY(page, co_await clients.client.ask_objects<metadata::KeyListing>(query));
+    for (const metadata::ObjectVersion& object : page.objects)
+      if (object.length > 0) ++missing[object.key];
+    nodes::EventFeed feed(clients.client, kTieredBucket, "");
+    CO_TRY_VOID(feed.seek(std::string(nodes::kStartCursor)));
+    while (!feed.is_caught_up()) {
+      CO_TRY(events, co_await feed.read(false));
+      for (const nodes::FeedEvent& event : events)
+        if (event_name(event.kind) == "s3:LifecycleTransition") --missing[event.key];
+    }
+    for (const auto& [key, count] : missing)
+      if (count != 0)
+        co_return fail(Code::kCorrupt, "{} has {} events of its transition too few", key, count);
+    co_return Result<void>();
+  }
+
   // A later conversion of the bucket leaves the old objects cold.
   bool transition() {
     const std::string bucket = fmt::format("/{}", kTieredBucket);
@@ -478,8 +503,11 @@ class ClassDrill {
       return false;
     const bool is_infrequent = classes_[1] == DeviceClass::kHdd && random_.chance(1, 2);
     const placement::Policy policy = any_policy(0);
+    const bool is_watched = random_.chance(1, 2);
     if ((random_.chance(1, 2) && !snapshot(bucket)) ||
+        (is_watched && !act("watches the bucket", watch_tiered_bucket)) ||
         !transition_to(is_infrequent ? "STANDARD_IA" : "GLACIER_IR", 1) ||
+        (is_watched && !act("reads the events", check_transition_events)) ||
         !act("converts the bucket",
              [&](auto clients) { return convert(clients, bucket, policy); }) ||
         !await_settled())

@@ -176,7 +176,8 @@ class EventLoad final : public WorkloadRun {
         co_await run_.errors.watch("listing buckets", clients.client.list("/", "", 100));
     if (!root) co_return;
     for (const metadata::ListEntry& bucket : root->listing.entries) {
-      if (!bucket.name.starts_with(model::kMountedStem) && !bucket.name.starts_with("mixed-"))
+      if (!bucket.name.starts_with(model::kMountedStem) && !bucket.name.starts_with("mixed-") &&
+          !bucket.name.starts_with(model::kBucketStem))
         continue;
       if (co_await run_.errors.watch("watching a foreign bucket",
                                      nodes::change_feed(clients.client, {'/' + bucket.name}),
