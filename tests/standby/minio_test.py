@@ -65,6 +65,22 @@ class FromMinio(StandbyCase):
             self.assert_same(contents(standby.s3(), bucket), contents(self.source, bucket))
         self.assertEqual(standby.rows("import", "status"), [])
 
+    def test_keys_that_minio_does_not_list(self):
+        self.home, standby = self.machine(), self.new_cluster("--secure", *SMALL, "--gateway")
+        self.source = Signer(free_address(), "minio-test", "a-secret-for-tests")
+        self.start_minio()
+        for path in "/nested", "/nested/a", "/nested/d/x":
+            ask(self.source, "PUT", path)
+        url = f"http://{self.source.host}/nested"
+        follower = self.follow(standby, self.source, url, "--delete")
+        self.addCleanup(follower.kill)
+        self.wait_by_lag(standby, "nested")
+        ask(self.source, "PUT", "/nested/a/b", b"below")
+        ask(self.source, "PUT", "/nested/d", b"above")
+        standby.dogfs("import", "status", "--wait")
+        found = [ask(standby.s3(), "GET", f"/nested/{key}").body for key in ("a/b", "d", "d/x")]
+        self.assertEqual(found, [b"below", b"above", b""])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -144,6 +144,40 @@ class OneBucket(TwoSites):
             ids[body] = put(stores[body], path, body)
         self.fail(f"the ids never met: {ids}")
 
+    def switch(self, standby, bucket):
+        follower = self.start(standby, bucket)
+        self.wait(standby, bucket)
+        standby.dogfs("import", "promote", bucket)
+        follower.kill()
+
+    def test_the_way_back_keeps_later_writes_with_older_times(self):
+        ask(self.a, "PUT", "/dated")
+        for key, body in ("good", b"good"), ("renamed", b"bad"), ("stranded", b"copied"):
+            self.first.dogfs("put", "-", f"/dated/{key}", given=body)
+        self.first.dogfs("append", "-", "/dated/log", given=b"first\n")
+        self.switch(self.second, "dated")
+        self.second.dogfs("rm", "/dated/renamed")
+        self.second.dogfs("mv", "/dated/good", "/dated/renamed")
+        self.second.dogfs("append", "-", "/dated/log", given=b"second\n")
+        self.first.dogfs("put", "-", "/dated/stranded", given=b"stranded")
+        self.switch(self.first, "dated")
+        found = [ask(self.a, "GET", f"/dated/{key}").body for key in ("renamed", "log", "stranded")]
+        self.assertEqual(found, [b"good", b"first\nsecond\n", b"stranded"])
+
+    def test_a_directory_that_is_renamed_back_shows_its_objects(self):
+        ask(self.a, "PUT", "/site")
+        set_versioning(self.a, "site")
+        put(self.a, "/site/live/index", b"good")
+        put(self.a, "/site/next/index", b"broken")
+        self.start(self.second, "site")
+        for old, new in ("before", "next"), ("failed", "before"):
+            self.wait(self.second, "site")
+            self.first.dogfs("mv", "/site/live", f"/site/{old}")
+            self.first.dogfs("mv", f"/site/{new}", "/site/live")
+        self.wait(self.second, "site")
+        self.assertEqual(ask(self.b, "GET", "/site/live/index").body, b"good")
+        self.assertEqual(send(self.b, "GET", "/site/next/index").status, 404)
+
     def test_the_way_back(self):
         ask(self.a, "PUT", "/back")
         set_versioning(self.a, "back")
