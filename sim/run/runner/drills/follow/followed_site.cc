@@ -118,6 +118,17 @@ Task<Result<void>> FollowedSite::put_dated_back(std::string key, std::string byt
   co_return co_await store(std::move(key), std::move(bytes), std::move(object));
 }
 
+Task<> FollowedSite::disorder() {
+  nodes::ObjectRequest request{kFollowedBucket, "d9/0"};
+  const int left = --disorder_left_;
+  if (left == 3) std::ignore = co_await objects_.remove(request);
+  if (left == 2) std::ignore = co_await put_dated_back(request.key, "before its delete marker");
+  if (left == 1) std::ignore = co_await put(request.key, "");
+  const std::string to = fmt::format("/{}/e{}", kFollowedBucket, random_.below(1000));
+  if (left == 0 && co_await client_.rename(fmt::format("/{}/d9", kFollowedBucket), to))
+    ++tally_["drill_follow_disorders"];
+}
+
 Task<> FollowedSite::touch() {
   metadata::SetAttributes change;
   change.path = fmt::format("/{}/{}", kFollowedBucket, kTouchedKey);
@@ -233,6 +244,8 @@ Task<> FollowedSite::append() {
 Task<> FollowedSite::change(const BucketView* view, Changes allowed) {
   if (flips_left_ == 0 && random_.chance(1, 40)) flips_left_ = 4;
   if (flips_left_ > 0) co_return co_await flip();
+  if (disorder_left_ == 0 && random_.chance(1, 80)) disorder_left_ = 4;
+  if (disorder_left_ > 0 && allowed == Changes::kAll) co_return co_await disorder();
   const uint64_t kind = random_.below(20);
   std::string key = any_key();
   if (kind < 6 && !view->empty()) {

@@ -53,6 +53,7 @@ class FollowedSite {
   Task<Result<void>> store(std::string key, std::string bytes, nodes::NewObject object);
   Task<> flip();
   Task<> touch();
+  Task<> disorder();
   Task<> change_version(std::string key, ViewedVersion version, Changes allowed);
   Task<> change_names(const BucketView* view);
   Task<> append();
@@ -64,7 +65,8 @@ class FollowedSite {
   Tally& tally_;
   bool has_lock_ = false;
   std::string last_key_ = "top";
-  int flips_left_ = 0;  // the next changes give a key two texts in turn
+  int flips_left_ = 0;     // the next changes give a key two texts in turn
+  int disorder_left_ = 0;  // the next changes move a key whose times are not in its versions' order
   std::map<std::pair<InodeId, uint64_t>, ViewedVersion> known_;  // by file and count of changes
 };
 
