@@ -264,6 +264,24 @@ class RunningMountsDrill {
     ++fixture_.tally()["drill_mount_rights_changed"];
     for (size_t file = 0; file < kOfficeFiles.size(); ++file)
       for (uint64_t rounds = random_.below(4); rounds > 0; --rounds) look({0, file});
+    if (rights_ == OfficeRights::kLimited) open_withheld_file();
+  }
+
+  posix::SystemCall<std::string> open_and_close(Place at) {
+    CO_TRY(file, co_await open(at, {.reads = true}));
+    std::ignore = co_await mounts_[at.first].kernel().close(file);
+    co_return std::string();
+  }
+
+  // The mount soon leases the directory, whose other files the user may read.
+  void open_withheld_file() {
+    const Place at{0, kWithheldOfficeFile};
+    for (int round = 0; round < 4 && is_sound(); ++round) {
+      look({0, kPrivateOfficeFile});
+      if (call(at, "opens", [=, this] { return open_and_close(at); }))
+        blame(Oracle::kRights, at, "it is opened without the right");
+      fixture_.world().run_for(kAttributesExpireAfter);
+    }
   }
 
   void read_until_rights_expire() {
