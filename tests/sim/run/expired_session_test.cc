@@ -65,7 +65,8 @@ Task<Result<void>> publish_in_later_session(OperatorClients desk) {
   CO_TRY(upload, co_await session.execute_for<metadata::UploadStarted>(
                      metadata::StartUpload{.path = "/file"}));
   metadata::Command command{.client = ClientId(1000), .request = RequestId(1)};
-  command.operation = metadata::Publish{upload.value.file, upload.value.epoch, "/file"};
+  command.operation =
+      metadata::Publish{.file = upload.value.file, .epoch = upload.value.epoch, .path = "/file"};
   CO_TRY(answer, co_await session.calls().ask(rpc::Method::kMetadataExecute,
                                               Buffer::take(proto::encode_command(command)), 5s));
   CO_TRY(response, proto::decode_response(answer.body.text()));
