@@ -23,7 +23,7 @@ ImportLink::ImportLink(Env& environment, Client& cluster, ImportRequest asked)
       client(cluster),
       request(std::move(asked)),
       source(import_source_of(request.from)),
-      remote(env, request.from),
+      remote(env, request.from, request.long_reads_max),
       objects(env, client) {}
 
 // A new turn changes the bucket's stamp, so the cluster refuses a change that was admitted before.

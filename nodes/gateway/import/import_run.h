@@ -38,6 +38,7 @@ struct ImportRequest {
   std::function<void(const std::string&)> report = {};
   bool copies_markers = true;
   std::shared_ptr<ByteBudget> memory = {};  // if set, bounds the large objects that move at a time
+  uint64_t long_reads_max = UINT64_MAX;     // as for RemoteBucket
 };
 
 struct ImportCounts {

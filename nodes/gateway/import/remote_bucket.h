@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/env/run_concurrently.h"
 #include "core/http/range.h"
 #include "core/s3/answers.h"
 #include "core/s3/events/native_line.h"
@@ -21,7 +22,8 @@ inline constexpr uint64_t kRemoteRangeBytes = 8 * limits::kMiB;
 // Errors: those of BucketClient, but kNotFound for a listing of a missing bucket.
 class RemoteBucket {
  public:
-  RemoteBucket(Env& env, const RemoteOptions& options);
+  // `long_reads_max` limits the reads of over 1 MiB that are in flight.
+  RemoteBucket(Env& env, const RemoteOptions& options, uint64_t long_reads_max = UINT64_MAX);
 
   // The names of the store's buckets. The options must name no bucket.
   Task<Result<std::vector<std::string>>> list_buckets();
@@ -68,6 +70,7 @@ class RemoteBucket {
 
  private:
   BucketClient client_;
+  ByteBudget long_reads_;  // each counts as one
   std::optional<bool> is_dogfs_;
 };
 

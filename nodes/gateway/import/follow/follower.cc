@@ -24,11 +24,15 @@ constexpr Duration kListingRetriedAfter = 2s;
 constexpr Duration kStoreCheckedEvery = 200ms;
 constexpr Duration kRefusedBucketRests = 1min;
 constexpr uint64_t kFollowerMemoryBytes = 384 * limits::kMiB;
+constexpr uint32_t kLongReadsMin = 4;
+constexpr uint32_t kKeysPerLongRead = 8;
 
 // The follower repeats failed work itself, and keeps its memory bounded for any number of buckets.
 void adapt_to_following(Env& env, ImportRequest& request) {
   request.from.fails_fast = true;
   if (!request.memory) request.memory = std::make_shared<ByteBudget>(env, kFollowerMemoryBytes);
+  // More connections only divide the link, and the last of them then leave it half idle.
+  request.long_reads_max = std::max(request.at_once / kKeysPerLongRead, kLongReadsMin);
 }
 
 // Waits for its turn, and takes the bucket over.
