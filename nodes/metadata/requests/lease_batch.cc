@@ -19,7 +19,7 @@ using metadata::LeasePurpose;
 constexpr uint32_t kNamesWithSingleGrant = 256;
 constexpr uint32_t kReadAndEnter = 5;
 constexpr Duration kDeniedLeaseRetry = 1min;
-// The next two limits bound the work that one query does on the leader's loop.
+// The next two limits bound the work that one query causes.
 constexpr size_t kNamesSearchedAheadMax = 32'768;
 // The last page may exceed this, and still fits a frame.
 constexpr size_t kGrantedPageBytesMax = limits::kFrameMessageBytesMax / 4;
@@ -41,11 +41,11 @@ size_t estimated_page_bytes(const metadata::Listing& page) {
 
 // In the order of their names. Each name that it reads counts against `names_left`.
 std::vector<InodeId> subdirectories_to_lease(metadata::LocalRows rows, InodeId directory,
-                                             size_t& names_left) {
+                                             size_t& names_left, metadata::RowBudget budget) {
   std::vector<InodeId> found;
   const size_t most =
       std::min<size_t>(rows.posix().subdirectories(directory), metadata::kGrantsMax);
-  for (std::string from; found.size() < most && names_left > 0; --names_left) {
+  for (std::string from; found.size() < most && names_left > 0 && budget.left(); --names_left) {
     const auto entry = rows.first_own_entry(directory, from);
     if (!entry) break;
     from = entry->name + '\0';
@@ -76,7 +76,13 @@ LeaseBatch::LeaseBatch(MetadataGroup& group, rights::Gatekeeper& gatekeeper, con
       peer_(peer),
       question_(question),
       query_(std::get<metadata::DirectoryLeaseQuery>(question.query)),
-      wanted_(query_.wanted ? std::vector{query_.wanted} : query_.directories) {}
+      wanted_(query_.wanted ? std::vector{query_.wanted} : query_.directories),
+      grant_{.token = query_.token,
+             .mount = query_.mount,
+             .is_user = peer.principal.role == trust::Role::kUser ||
+                        (question.asker && !question.asker->root)},
+      unwalked_(query_.trees.rbegin(), query_.trees.rend()),
+      names_left_(kNamesSearchedAheadMax) {}
 
 bool LeaseBatch::is_leased(InodeId directory) const {
   const metadata::DirectoryLeaseIndex& leases = rows().directory_leases();
@@ -144,45 +150,55 @@ bool LeaseBatch::admits_home(const metadata::InodeName& file) {
   return seen.value_or(false) || read(file.file.home, 0);
 }
 
-// Goes depth first, as programs walk, and only through directories that get their lease now.
-void LeaseBatch::choose_ahead(std::vector<InodeId>& chosen) {
-  const std::set<InodeId> wanted(wanted_.begin(), wanted_.end());
-  std::set<InodeId> seen;
-  std::vector<InodeId> left(query_.trees.rbegin(), query_.trees.rend());
-  size_t names_left = kNamesSearchedAheadMax;
-  while (!left.empty() && ahead_.size() < metadata::kGrantsMax &&
-         seen.size() < 4 * metadata::kGrantsMax) {
-    const InodeId directory = left.back();
-    left.pop_back();
-    const bool is_wanted = wanted.contains(directory);
-    if (!seen.insert(directory).second ||
-        (is_wanted ? refusals_.contains(directory) : !admits(directory)))
-      continue;
-    if (!is_wanted) ahead_.push_back(directory);
-    if (is_leased(directory)) continue;
-    if (!is_wanted) chosen.push_back(directory);
-    const std::vector<InodeId> below = subdirectories_to_lease(rows(), directory, names_left);
-    left.insert(left.end(), below.rbegin(), below.rend());
-  }
+bool LeaseBatch::grants_batches() const {
+  return group_.state().settings().cluster_version >= metadata::kLeaseBatchesVersion;
 }
 
-std::optional<metadata::GrantDirectoryLease> LeaseBatch::choose() {
-  metadata::GrantDirectoryLease grant{.token = query_.token,
-                                      .mount = query_.mount,
-                                      .is_user = peer_.principal.role == trust::Role::kUser ||
-                                                 (question_.asker && !question_.asker->root)};
-  for (const InodeId directory : wanted_)
-    if (admits(directory) && !is_leased(directory)) grant.more.push_back(directory);
-  if (group_.state().settings().cluster_version < metadata::kLeaseBatchesVersion) {
-    if (grant.more.empty()) return std::nullopt;
-    grant.directory = std::exchange(grant.more, {}).front();
-    return grant;
+bool LeaseBatch::may_choose_ahead() const {
+  return !unwalked_.empty() && ahead_.size() < metadata::kGrantsMax &&
+         walked_.size() < 4 * metadata::kGrantsMax;
+}
+
+// Goes depth first, as programs walk, and only through directories that get their lease now.
+void LeaseBatch::choose_next_ahead() {
+  const InodeId directory = unwalked_.back();
+  unwalked_.pop_back();
+  const bool is_wanted = std::ranges::count(wanted_, directory) > 0;
+  if (!walked_.insert(directory).second ||
+      (is_wanted ? refusals_.contains(directory) : !admits(directory)))
+    return;
+  if (!is_wanted) ahead_.push_back(directory);
+  if (is_leased(directory)) return;
+  if (!is_wanted) grant_.more.push_back(directory);
+  const std::vector<InodeId> below =
+      subdirectories_to_lease(rows(), directory, names_left_, group_.budget());
+  unwalked_.insert(unwalked_.end(), below.rbegin(), below.rend());
+}
+
+// The state may change between two calls, as it may before the log entry, which checks again.
+bool LeaseBatch::choose_some() {
+  for (const metadata::RowBudget budget = group_.budget(); budget.left();) {
+    if (wanted_done_ < wanted_.size()) {
+      const InodeId directory = wanted_[wanted_done_++];
+      if (admits(directory) && !is_leased(directory)) grant_.more.push_back(directory);
+    } else if (grants_batches() && may_choose_ahead()) {
+      choose_next_ahead();
+    } else if (grants_batches() && files_done_ < query_.files.size()) {
+      const metadata::InodeName& file = query_.files[files_done_++];
+      if (admits_home(file) && homes_.insert(file.file.home).second && !is_leased(file.file.home))
+        grant_.homes.push_back(file.file.home);
+    } else {
+      return true;
+    }
   }
-  choose_ahead(grant.more);
-  for (const metadata::InodeName& file : query_.files)
-    if (admits_home(file) && homes_.insert(file.file.home).second && !is_leased(file.file.home))
-      grant.homes.push_back(file.file.home);
-  return grant.is_batch() ? std::optional(std::move(grant)) : std::nullopt;
+  return false;
+}
+
+std::optional<metadata::GrantDirectoryLease> LeaseBatch::chosen() const {
+  if (!grant_.is_batch()) return std::nullopt;
+  metadata::GrantDirectoryLease grant = grant_;
+  if (!grants_batches()) grant.directory = std::exchange(grant.more, {}).front();
+  return grant;
 }
 
 void LeaseBatch::refuse(const Error& error) { refusal_of_all_ = lease_retry_after(error); }
@@ -215,8 +231,9 @@ void LeaseBatch::report(metadata::DirectoryLeaseAnswer& out) {
   const uint32_t page_names = std::clamp<uint32_t>(query_.names, 1, limits::kListPageMax);
   size_t names = 0;
   size_t bytes = 0;
+  const metadata::RowBudget budget = group_.budget();
   for (const InodeId directory : wanted_) {
-    const bool has_room = names <= query_.names && bytes < kGrantedPageBytesMax;
+    const bool has_room = names <= query_.names && bytes < kGrantedPageBytesMax && budget.left();
     const auto& grant = out.grants.emplace_back(grant_of(directory, has_room ? page_names : 0));
     names += grant.page.entries.size();
     bytes += grant.path.size() + estimated_page_bytes(grant.page) +

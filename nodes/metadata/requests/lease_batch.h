@@ -23,8 +23,10 @@ class LeaseBatch {
              const metadata::Question& question);
 
   bool is_empty() const { return wanted_.empty() && query_.trees.empty() && query_.files.empty(); }
+  // Reads one budget of rows. Returns true when the choice is complete.
+  bool choose_some();
   // Nothing: no further lease can be granted.
-  std::optional<metadata::GrantDirectoryLease> choose();
+  std::optional<metadata::GrantDirectoryLease> chosen() const;
   // Refuses all directories that are not leased already.
   void refuse(const Error& error);
   void report(metadata::DirectoryLeaseAnswer& out);
@@ -35,7 +37,9 @@ class LeaseBatch {
   Result<void> check_grant(InodeId directory, metadata::LeasePurpose purpose) const;
   bool admits(InodeId directory);
   bool admits_home(const metadata::InodeName& file);
-  void choose_ahead(std::vector<InodeId>& chosen);
+  bool grants_batches() const;
+  bool may_choose_ahead() const;
+  void choose_next_ahead();
   metadata::QueryResponse ask(metadata::Query query);
   Result<metadata::LeaseGrant> read(InodeId directory, uint32_t names);
   metadata::LeaseGrant grant_of(InodeId directory, uint32_t names);
@@ -46,6 +50,12 @@ class LeaseBatch {
   const metadata::Question& question_;
   const metadata::DirectoryLeaseQuery& query_;
   std::vector<InodeId> wanted_;
+  metadata::GrantDirectoryLease grant_;
+  size_t wanted_done_ = 0;
+  size_t files_done_ = 0;
+  std::vector<InodeId> unwalked_;  // the stack of the walk ahead
+  std::set<InodeId> walked_;
+  size_t names_left_;
   std::vector<InodeId> ahead_;
   std::set<InodeId> homes_;
   std::map<InodeId, Duration> refusals_;

@@ -68,18 +68,21 @@ Task<metadata::QueryResponse> RequestService::answer_about_leases(rpc::Peer peer
 // Returns whether that took a log entry. `peer` is the batch's caller.
 Task<Result<bool>> RequestService::grant_leases(rpc::Peer* peer, LeaseBatch* batch,
                                                 uint64_t mount) {
-  CO_TRY(current, co_await parts_.group.catch_up());
-  CO_TRY_VOID(gatekeeper_.identify(peer->principal));
-  const auto grant = batch->choose();
-  if (!grant) co_return false;
-  if (is_evicted(mount, {})) co_return fail(Code::kDenied, "the mount is evicted");
-  if (parts_.group.memory_pressure() != MemoryPressure::kNone)
-    co_return fail(Code::kNoSpace, "the metadata servers are short of memory");
-  metadata::Command command;
-  command.operation = *grant;
-  CO_TRY_VOID(check_possible(current.state(), command));
-  CO_TRY_VOID(co_await current.propose(*grant));
-  co_return true;
+  for (;; co_await parts_.env.sleep(0s)) {
+    CO_TRY(current, co_await parts_.group.catch_up());
+    CO_TRY_VOID(gatekeeper_.identify(peer->principal));
+    if (!batch->choose_some()) continue;
+    const auto grant = batch->chosen();
+    if (!grant) co_return false;
+    if (is_evicted(mount, {})) co_return fail(Code::kDenied, "the mount is evicted");
+    if (parts_.group.memory_pressure() != MemoryPressure::kNone)
+      co_return fail(Code::kNoSpace, "the metadata servers are short of memory");
+    metadata::Command command;
+    command.operation = *grant;
+    CO_TRY_VOID(check_possible(current.state(), command));
+    CO_TRY_VOID(co_await current.propose(*grant));
+    co_return true;
+  }
 }
 
 bool RequestService::is_evicted(uint64_t mount, Duration age) {
