@@ -58,6 +58,7 @@ constexpr GapExcuse kGapExcuses[] = {
     {"convert_files.steps transition_file", "progress.leaves_pack_for",
      "only the last answer of a pass has it"},
     {"end_directory_leases", "untold.whole", "only the leases of single directories end untold"},
+    {"transition_file", "watched.judged watched.origin", "a lifecycle names only bucket and key"},
     {"begin_conversion", "avoid.several", "chunk servers always send an empty list"},
     {"step_tree_snapshots", "begin.holds.several begin.holds.yields begin.keep_until",
      "a begun snapshot has only its number, name and path"},

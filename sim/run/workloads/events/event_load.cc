@@ -427,8 +427,8 @@ WorkloadKind events_workload() {
                      {"event_looks", 119, 2},
                      {"event_rule_changes", 102},
                      {"watched_border_crossings", 110},
-                     {"watched_attribute_changes", 60},
-                     {"watched_staying_trees", 50},
+                     {"watched_attribute_changes", 115},
+                     {"watched_staying_trees", 84},
                      {"watched_rewrites", 74},
                      {"watched_mount_writes", 25},
                      {"watched_appends", 15}}};
