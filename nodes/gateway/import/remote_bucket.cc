@@ -7,6 +7,7 @@
 #include "core/namespace/api/path.h"
 #include "core/rpc/waits.h"
 #include "nodes/client/events/follow_labels.h"
+#include "nodes/gateway/import/budget_share.h"
 #include "nodes/gateway/import/version_identity.h"
 #include "nodes/gateway/objects/object_labels.h"
 
@@ -17,24 +18,6 @@ constexpr size_t kLineageMax = 8;
 constexpr size_t kIdentityBytesMax = 64;
 // A follower has asked for a ping each second, but earlier releases send a blank only every five.
 constexpr Duration kEventStreamSilence = 12s;
-
-class LongReadTurn {
- public:
-  LongReadTurn() = default;
-  LongReadTurn(const LongReadTurn&) = delete;
-  LongReadTurn& operator=(const LongReadTurn&) = delete;
-  ~LongReadTurn() {
-    if (turns_ != nullptr) turns_->give_back(1);
-  }
-
-  Task<> take(ByteBudget* turns) {
-    co_await turns->take(1);
-    turns_ = turns;
-  }
-
- private:
-  ByteBudget* turns_ = nullptr;
-};
 
 // A store that ignores Range sends the whole object with 200.
 bool is_range_of(const S3Answer& answer, const s3::ListedObject& object, uint64_t offset) {
@@ -112,7 +95,7 @@ std::optional<s3::ListedObject> object_in_headers(std::string key, const http::H
 RemoteBucket::RemoteBucket(Env& env, const RemoteOptions& options, uint64_t long_reads_max)
     : client_(env, options, options.fails_fast ? waits::kHttpFirstAnswer : waits::kHttpSilence,
               2 * kRemoteRangeBytes),
-      long_reads_(env, long_reads_max) {}
+      long_reads_(std::make_shared<ByteBudget>(env, long_reads_max)) {}
 
 Task<Result<std::vector<std::string>>> RemoteBucket::list_buckets() {
   std::vector<std::string> names;
@@ -198,8 +181,8 @@ Task<Result<S3Answer>> RemoteBucket::read(s3::ListedObject object, http::ByteRan
     get.headers.add("x-amz-checksum-mode", "ENABLED");
   else
     get.headers.add("range", fmt::format("bytes={}-{}", range.offset, end - 1));
-  LongReadTurn turn;
-  if (end > range.offset + limits::kMiB) co_await turn.take(&long_reads_);
+  BudgetShare turn;
+  if (end > range.offset + limits::kMiB) co_await turn.take(long_reads_, 1);
   const auto check = range_check(object, range.offset);
   co_return co_await client_.ask({.request = std::move(get),
                                   .check = check,

@@ -2,6 +2,7 @@
 // RemoteBucket: the reads that an import makes in a bucket of another S3 store. Each answer is
 // checked against its request. Owned by the import; any number of calls at a time.
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -70,7 +71,7 @@ class RemoteBucket {
 
  private:
   BucketClient client_;
-  ByteBudget long_reads_;  // each counts as one
+  std::shared_ptr<ByteBudget> long_reads_;  // each counts as one
   std::optional<bool> is_dogfs_;
 };
 

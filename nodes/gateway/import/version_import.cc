@@ -11,6 +11,7 @@
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/objects/lock_labels.h"
 #include "nodes/client/events/follow_labels.h"
+#include "nodes/gateway/import/budget_share.h"
 #include "nodes/gateway/import/remote_object.h"
 #include "nodes/gateway/objects/import_record.h"
 #include "nodes/gateway/objects/object_file_source.h"
@@ -38,26 +39,9 @@ constexpr metadata::RetentionRequest kEndedRetention{
 constexpr uint64_t kCopyMemoryBytesMax = 6 * kRemoteRangeBytes;
 constexpr uint64_t kUncountedCopyBytesMax = limits::kMiB;
 
-class CopyMemory {
- public:
-  CopyMemory() = default;
-  CopyMemory(const CopyMemory&) = delete;
-  CopyMemory& operator=(const CopyMemory&) = delete;
-  ~CopyMemory() {
-    if (budget_) budget_->give_back(bytes_);
-  }
-
-  Task<> take(std::shared_ptr<ByteBudget> budget, uint64_t object_bytes) {
-    if (!budget || object_bytes <= kUncountedCopyBytesMax) co_return;
-    bytes_ = std::min(object_bytes, kCopyMemoryBytesMax);
-    co_await budget->take(bytes_);
-    budget_ = std::move(budget);
-  }
-
- private:
-  std::shared_ptr<ByteBudget> budget_;
-  uint64_t bytes_ = 0;
-};
+uint64_t memory_for_copy(uint64_t object_bytes) {
+  return object_bytes <= kUncountedCopyBytesMax ? 0 : std::min(object_bytes, kCopyMemoryBytesMax);
+}
 
 // The raw MD5 from the ETag; nothing after a multipart upload, or with SSE-KMS or SSE-C.
 std::optional<std::string> md5_of(const s3::ListedObject& object, const http::Headers& headers) {
@@ -276,8 +260,8 @@ Task<Result<S3Answer>> read_first_range(ImportRun& run, s3::ListedObject* there)
 // The default retention applies if the other bucket lacks object lock or hides its retentions.
 Task<Result<void>> import_object(ImportRun& run, s3::ListedObject there,
                                  metadata::ObjectConditions conditions) {
-  CopyMemory memory;
-  co_await memory.take(run.request.memory, there.size);
+  BudgetShare memory;
+  co_await memory.take(run.request.memory, memory_for_copy(there.size));
   CO_TRY(first, co_await read_first_range(run, &there));
   const http::Headers& headers = first.headers;
   CO_TRY(labels, co_await read_remote_labels(run, there, headers, false));
@@ -398,8 +382,8 @@ bool is_newer_here(const ImportRun& run, const s3::ListedObject& there,
 Task<Result<bool>> compare_common_bytes(ImportRun& run, s3::ListedObject there,
                                         metadata::ObjectVersion here) {
   const uint64_t length = std::min(there.size, here.length);
-  CopyMemory memory;
-  co_await memory.take(run.request.memory, length);
+  BudgetShare memory;
+  co_await memory.take(run.request.memory, memory_for_copy(length));
   ObjectFileSource file(run.link.client, here.file, 0, length);
   for (uint64_t offset = 0; offset < length;) {
     CO_TRY(own, co_await file.read(kRemoteRangeBytes));

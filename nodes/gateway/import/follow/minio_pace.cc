@@ -10,6 +10,7 @@ namespace {
 constexpr Duration kMinioEventDelay = 500ms;
 // Shorter than the pause between two pings of any release.
 constexpr Duration kLonePingPause = 300ms;
+// A record that arrives this much later than the quickest records has waited in a backlog.
 constexpr Duration kLateRecordAge = 3s;
 // MinIO drops events without a word when its queue for a reader is full.
 constexpr uint64_t kLateRecordsPerLoss = 256;
