@@ -85,19 +85,18 @@ Task<> BlockWriter::send_all(Nursery& children) {
   co_await children.join();
 }
 
-// A spare that the block can do without is left if it is slow while the link has room. Otherwise it
-// gets `lag` more than the other servers needed. stand_in_due() judges the spares that it needs.
+// A spare that the block can do without is left if it is slow while the link has room, or if it is
+// `lag` behind the pace of the other servers. stand_in_due() judges the spares that it needs.
 void BlockWriter::give_up_silent() {
+  // The spare's own round trip may include the queue of a slow path.
+  const Duration time = env_.now() - begun_ - lag_ - distance_allowance(format_.usual_round_trip);
   for (const auto& sender : senders_) {
-    // The round trip of a slow server may include its own queue.
-    const Duration distance = std::min(distance_allowance(sender->link().round_trip_min), lag_);
-    const Duration time = env_.now() - begun_ - lag_ - distance;
     if (env_.now() - silent_since(*sender) >= lag_)
       sender->give_up_laggard({Code::kUnavailable, "it made no progress"});
     else if (format_.dispensable_below_rate != 0 && format_.stand_in_servers == 0 &&
              time > Duration() &&
              (is_slow(*sender) ||
-              bytes_within(time, format_.dispensable_below_rate) > sender->length()))
+              bytes_within(time, format_.dispensable_below_rate) > sender->carried_bytes()))
       sender->give_up_laggard({Code::kUnavailable, "it was too slow"});
   }
 }

@@ -47,6 +47,7 @@ struct BlockFormat {
   // Not 0: the block can do without these spares, and other servers have reached this rate. A spare
   // that is far slower is given up.
   uint64_t dispensable_below_rate = 0;
+  Duration usual_round_trip{};  // of those other servers
 };
 
 class BlockWriter {
@@ -90,6 +91,7 @@ class BlockWriter {
   bool is_accepted() const;
   // One server's share of the rate that the client has reached with this block; 0 if unknown.
   uint64_t rate_per_server() const;
+  Duration usual_round_trip() const;  // of this block's servers
 
  private:
   // Some stripes as cells, each with its checksum: [stripe][shard].

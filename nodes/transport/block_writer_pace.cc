@@ -59,6 +59,8 @@ uint64_t BlockWriter::rate_per_server() const {
   return others_than(nullptr).reached_rate / senders_.size();
 }
 
+Duration BlockWriter::usual_round_trip() const { return others_than(nullptr).round_trip; }
+
 bool BlockWriter::loses_to_detour(const ShardSender& sender, uint64_t bytes, Duration delay) const {
   const auto pace = paces_.find(sender.index());
   if (sender.state() != ShardSender::State::kSending || pace == paces_.end()) return false;

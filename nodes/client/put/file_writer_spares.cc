@@ -58,6 +58,7 @@ Task<Result<void>> FileWriter::write_to_spares(Nursery& children,
     format.spares = true;
     if (has_enough || format.stand_in_servers != 0)
       format.dispensable_below_rate = block.writer->rate_per_server();
+    format.usual_round_trip = block.writer->usual_round_trip();
     const Duration lag = parts_.options.shard_lag;
     const auto writer = std::make_shared<BlockWriter>(sender_parts(), lag, std::move(format),
                                                       *std::exchange(block.spares, std::nullopt));
