@@ -38,7 +38,8 @@ class NeedsCheck {
     if (needs_.every_server && !is_all_well()) return {"named_server"};
     if (needs_.writes && !can_write()) return {"servers_for_write"};
     Promise promise = needs_.reads ? promise_of_read() : Promise();
-    promise.needs_repeats = (is_impatient() && !is_all_well()) || may_have_lost_locks(caller);
+    promise.needs_repeats = (is_limited_below(kPromisedTimeMin) && !is_all_well()) ||
+                            may_cut_transaction_short() || may_have_lost_locks(caller);
     return promise;
   }
 
@@ -106,10 +107,15 @@ class NeedsCheck {
     return true;
   }
 
-  bool is_impatient() const {
-    return std::ranges::any_of(fronts_, [this](uint32_t front) {
-      return record_.machines()[front].patience < kPromisedTimeMin;
+  bool is_limited_below(Duration time) const {
+    return std::ranges::any_of(fronts_, [this, time](uint32_t front) {
+      return record_.machines()[front].patience < time;
     });
+  }
+  bool may_cut_transaction_short() const {
+    return worst_.has_several_groups &&
+           is_limited_below(
+               std::min<Duration>(kPromisedRoundTrips * worst_.round_trip, kPromisedTimeMin));
   }
   // A caller whose own time limit is below T cannot wait for a failover, for the first election of
   // a new group, or for a mount's lease.

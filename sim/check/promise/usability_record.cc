@@ -31,6 +31,7 @@ void Conditions::worsen(const Conditions& other) {
   spare_servers = std::min(spare_servers, other.spare_servers);
   is_forming = is_forming || other.is_forming;
   changes_groups = changes_groups || other.changes_groups;
+  has_several_groups = has_several_groups || other.has_several_groups;
   has_old_version = has_old_version || other.has_old_version;
 }
 

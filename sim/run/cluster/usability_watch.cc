@@ -226,6 +226,7 @@ void UsabilityWatch::find_voters() {
     }
   std::ranges::sort(now_.voters);
   now_.voters.erase(std::ranges::unique(now_.voters).begin(), now_.voters.end());
+  now_.has_several_groups = raft_.groups().size() > 1;
   now_.changes_groups =
       std::exchange(groups_, raft_.groups().size()) != raft_.groups().size() ||
       (now_.voters != before && !now_.is_forming) ||
