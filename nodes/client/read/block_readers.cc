@@ -9,7 +9,15 @@ constexpr Duration kReaderKeptFor = 5s;
 
 }  // namespace
 
-Result<std::shared_ptr<BlockReader>> BlockReaders::of(const metadata::LocatedBlock& block) {
+Result<std::shared_ptr<BlockReader>> BlockReaders::of(const KnownExtent& extent) {
+  if (addresses_.are_used_by(extent, extent)) return find_or_make(extent);
+  metadata::LocatedBlock moved = extent;
+  for (metadata::LocatedShard& shard : moved.shards) shard.address = addresses_.of(extent, shard);
+  return find_or_make(moved);
+}
+
+Result<std::shared_ptr<BlockReader>> BlockReaders::find_or_make(
+    const metadata::LocatedBlock& block) {
   const Name name(block.block, block.generation);
   const Instant now = parts_.env.now();
   if (const auto found = known_.find(name); found != known_.end()) {

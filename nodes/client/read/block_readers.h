@@ -8,16 +8,19 @@
 #include <memory>
 #include <utility>
 
+#include "nodes/client/read/server_addresses.h"
 #include "nodes/transport/block_reader.h"
 
 namespace dogfs::nodes {
 
 class BlockReaders {
  public:
-  explicit BlockReaders(const BlockReader::Parts& parts) : parts_(parts) {}
+  BlockReaders(const BlockReader::Parts& parts, const ServerAddresses& addresses)
+      : parts_(parts), addresses_(addresses) {}
 
-  // Returns a reader for exactly these shard locations. Errors of BlockReader::create().
-  Result<std::shared_ptr<BlockReader>> of(const metadata::LocatedBlock& block);
+  // Returns a reader for exactly these shards, at the latest addresses of their servers. Errors of
+  // BlockReader::create().
+  Result<std::shared_ptr<BlockReader>> of(const KnownExtent& extent);
 
  private:
   using Name = std::pair<BlockId, Generation>;
@@ -27,7 +30,10 @@ class BlockReaders {
     std::list<Name>::iterator place;
   };
 
+  Result<std::shared_ptr<BlockReader>> find_or_make(const metadata::LocatedBlock& block);
+
   const BlockReader::Parts parts_;
+  const ServerAddresses& addresses_;
   std::map<Name, Known> known_;
   std::list<Name> order_;  // LRU order, most recent last
 };

@@ -35,16 +35,6 @@ bool still_covers(const metadata::LocatedBlock& now, const metadata::LocatedBloc
          ec::ByteRange{now.block_offset, now.length}.contains({before.block_offset, before.length});
 }
 
-void take_addresses_of_map(FilePlaces::Extent& extent, const placement::MapChanges& map) {
-  KnownExtent renewed = *extent;
-  for (metadata::LocatedShard& shard : renewed.shards) {
-    const auto server = std::ranges::find(map.nodes, shard.node, &placement::Node::id);
-    if (server != map.nodes.end() && !server->address.empty()) shard.address = server->address;
-  }
-  if (!same_locations(renewed, *extent))
-    extent = std::make_shared<const KnownExtent>(std::move(renewed));
-}
-
 Error changed_meanwhile(std::string_view how) {
   return {Code::kUnavailable, fmt::format("the file was {} while it was read; read it again", how),
           ErrorReason::kChangedMeanwhile};
@@ -288,24 +278,12 @@ Task<Result<bool>> FilePlaces::relocate_extent(Extent failed, uint64_t offset) {
 // was replaced. The cluster map says where the servers of all blocks are.
 Task<> FilePlaces::find_new_addresses(FailedPosition stalled) {
   const BlockId block = stalled.extent->block;
-  bool is_tracked = false;
+  bool is_untracked = gone_;
   if (!gone_) {
     const auto moved = co_await relocate(std::move(stalled));
-    is_tracked = moved.has_value();
-    const bool needs_map = is_tracked ? *moved : is_changed_meanwhile(moved.error());
-    if (!needs_map) co_return;
+    is_untracked = !moved && is_changed_meanwhile(moved.error());
   }
-  Session session(path_.env, session_.calls(), waits::kSearch, std::nullopt);
-  const auto map = co_await session.query_for<placement::MapChanges>(metadata::MapQuery{});
-  if (!map) co_return;
-  if (!is_tracked) untracked_ = block;
-  for (auto& [offset, extent] : extents_) take_addresses_of_map(extent, map->value);
-  for (auto& [offset, piece] : pieces_) {
-    FilePiece renewed = *piece;
-    for (Extent& extent : renewed.extents) take_addresses_of_map(extent, map->value);
-    if (renewed.extents != piece->extents)
-      piece = std::make_shared<const FilePiece>(std::move(renewed));
-  }
+  if (co_await path_.addresses.renew(session_.calls()) && is_untracked) untracked_ = block;
 }
 
 bool FilePlaces::last_block_is_open() const {

@@ -61,11 +61,8 @@ void RecentLocations::File::learn(const metadata::FileLocation& location, Instan
   handle = location.file;
   contents = location.contents;
   plain_length = location.plain_length.value_or(location.length);
-  for (const auto& block : location.blocks | std::views::take(kRememberedOfAnswerMax)) {
-    Extent& extent = extents[block.file_offset];
-    extent.located = block;
-    extent.when = now;
-  }
+  for (const auto& block : location.blocks | std::views::take(kRememberedOfAnswerMax))
+    extents[block.file_offset] = {block, now};
   for (const auto& located : location.segments | std::views::take(kRememberedOfAnswerMax))
     segments[located.offset] = {
         .segment = {.length = located.segment.length, .written = located.segment.written},
@@ -110,13 +107,12 @@ std::vector<RecentLocations::KnownRange> RecentLocations::find(PlacesName name,
   const ec::ByteRange stored = file.stored_range_of(plain);
   std::vector<KnownRange> data_ranges;
   for (uint64_t offset = stored.offset; offset < stored.end();) {
-    const Extent* extent = entry_starting_by(file.extents, offset);
+    const KnownExtent* extent = entry_starting_by(file.extents, offset);
     if (extent == nullptr || now - extent->when > kGuessedWithin) break;
-    const metadata::LocatedBlock& located = extent->located;
-    const uint64_t skipped = offset - located.file_offset;
-    if (skipped >= located.length) break;
-    const uint64_t length = std::min(located.length - skipped, stored.end() - offset);
-    data_ranges.push_back({&located, {located.block_offset + skipped, length}});
+    const uint64_t skipped = offset - extent->file_offset;
+    if (skipped >= extent->length) break;
+    const uint64_t length = std::min(extent->length - skipped, stored.end() - offset);
+    data_ranges.push_back({extent, {extent->block_offset + skipped, length}});
     offset += length;
   }
   return data_ranges;

@@ -12,6 +12,7 @@
 #include "core/base/time.h"
 #include "core/ec/stripe.h"
 #include "core/namespace/api/queries.h"
+#include "nodes/client/read/file_piece.h"
 
 namespace dogfs::nodes {
 
@@ -30,7 +31,7 @@ class RecentLocations {
 
   // A range of a remembered extent. Valid until the next remember() or forget().
   struct KnownRange {
-    const metadata::LocatedBlock* extent;
+    const KnownExtent* extent;
     ec::ByteRange range;  // offsets within the block
   };
   // Returns the recent locations for a short read; empty if prefetching is not worth its cost.
@@ -39,16 +40,12 @@ class RecentLocations {
   size_t size() const { return size_; }
 
  private:
-  struct Extent {
-    metadata::LocatedBlock located;
-    Instant when;
-  };
   struct File {
     metadata::FileHandle handle;
     uint64_t contents = 0;
     uint64_t plain_length = 0;
-    bool keeps_changing = false;         // the content changed between the last two lookups
-    std::map<uint64_t, Extent> extents;  // by stored offset
+    bool keeps_changing = false;              // the content changed between the last two lookups
+    std::map<uint64_t, KnownExtent> extents;  // by stored offset
     std::map<uint64_t, metadata::LocatedSegment> segments;  // by plain offset
     std::list<PlacesName>::iterator place;
 
