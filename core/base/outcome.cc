@@ -34,6 +34,7 @@ Remedy remedy_of_transient(ErrorReason reason) {
     case ErrorReason::kGroupLost:
     case ErrorReason::kNoGroupLeader:
     case ErrorReason::kOutdatedClearance:
+    case ErrorReason::kRefusedAfterDoubt:
     case ErrorReason::kRightsPending: return Remedy::kRepeat;
     case ErrorReason::kStaleDecision:
     case ErrorReason::kEarlierSession:

@@ -21,6 +21,7 @@ enum class ErrorReason : uint8_t {
   kStaleDecision = 6,      // a key or its bucket changed after the gateway had checked the request
   kEarlierSession = 7,     // the upload belongs to a session that has expired
   kOtherHistory = 8,       // the change was made up before a recovery or an import
+  kRefusedAfterDoubt = 9,  // the leader refuses a request of which an earlier copy got no answer
 
   // Errors in resolving a path.
   kNotDirectory = 10,

@@ -64,6 +64,20 @@ bool blames_other_group(const Error& error, GroupId asked) {
   return reports_lost_group(error) && error.group != asked.value;
 }
 
+bool has_session_or_only_reads(rpc::Method method) {
+  using enum rpc::Method;
+  return method == kMetadataExecute || method == kMetadataQuery || method == kMetadataStaleQuery ||
+         method == kMetadataExport;
+}
+
+// Without a session, nothing can tell what has become of the earlier copy.
+Error refused_after_doubt(const Error& refusal) {
+  return {Code::kUnknown,
+          fmt::format("an earlier attempt got no answer and may take effect, but now: {}",
+                      refusal.message),
+          ErrorReason::kRefusedAfterDoubt};
+}
+
 // A server that is shutting down answers kClosed, and another server takes over.
 bool worth_another_try(const Error& error) {
   return outcome_of(error).remedy == Remedy::kRepeat || error.is(Code::kClosed);
@@ -212,6 +226,8 @@ Task<Result<MetadataAnswer>> MetadataCalls::ask(rpc::Method method, Buffer messa
       co_await pause(search);
       continue;
     }
+    if (final && !has_session_or_only_reads(method))
+      co_return fail(refused_after_doubt(search.last));
     if (final) co_return give_up(search, env_.now() - search.begun);
     if (rpc::is_overload(search.last)) {
       if (!co_await budget.back_off()) break;

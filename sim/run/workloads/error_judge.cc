@@ -84,6 +84,8 @@ bool ErrorJudge::is_explained(Instant began, const Error& error, Needs needs) {
     return began < cause.until && cause.codes.has(error.code);
   };
   if (std::ranges::any_of(causes_, explains)) return true;
+  // The leader has answered, so only the silence of another server needs a cause.
+  if (error.is(ErrorReason::kRefusedAfterDoubt)) needs = kEveryMetadataServer;
   if (kOutageCodes.has(error.code))
     return usability_ == nullptr || is_outage_explained(began, needs);
   if (!error.is(Code::kNoSpace) && !error.is(Code::kUnsupported)) return false;
