@@ -63,7 +63,7 @@ struct Conditions {
   uint32_t stand_in_servers = 0;
   uint32_t spare_servers = 0;
   bool is_forming = false;      // the first chunk servers have not all joined
-  bool changes_groups = false;  // a metadata group is being made, or changes its members
+  bool changes_groups = false;  // a metadata group is new, or changes its members or leader
   bool has_several_groups = false;
   bool has_old_version = false;  // the cluster awaits its upgrade
 

@@ -124,7 +124,12 @@ void UsabilityWatch::read_settings() {
   const MergedLog& log = census_.log();
   const metadata::StateMachine& state = log.shadow(kRootGroup).state();
   const placement::Policy policy = state.settings().policy;
-  now_.write_servers = policy.min_shards();
+  for (const auto& commands = log.commands(); seen_commands_ < commands.size(); ++seen_commands_)
+    if (const auto* set =
+            std::get_if<metadata::SetLayout>(&commands[seen_commands_].command.operation);
+        set != nullptr && set->layout.policy && commands[seen_commands_].response)
+      widest_write_ = std::max(widest_write_, set->layout.policy->min_shards());
+  now_.write_servers = std::max(policy.min_shards(), widest_write_);
   now_.stand_in_servers = metadata::allows_stand_ins(state.settings()) && !policy.replicated()
                               ? std::max(policy.data_shards(), policy.parity_shards() + 1)
                               : policy.min_shards();
@@ -227,9 +232,12 @@ void UsabilityWatch::find_voters() {
   std::ranges::sort(now_.voters);
   now_.voters.erase(std::ranges::unique(now_.voters).begin(), now_.voters.end());
   now_.has_several_groups = raft_.groups().size() > 1;
+  uint64_t terms = 0;
+  for (const auto& [id, group] : raft_.groups()) terms += group.leader_term.value;
+  const bool has_new_leader = std::exchange(terms_, terms) != terms && !now_.is_forming;
   now_.changes_groups =
       std::exchange(groups_, raft_.groups().size()) != raft_.groups().size() ||
-      (now_.voters != before && !now_.is_forming) ||
+      (now_.voters != before && !now_.is_forming) || has_new_leader ||
       std::ranges::any_of(raft_.groups(), [](const auto& entry) { return !entry.second.leader; });
 }
 

@@ -66,6 +66,9 @@ class UsabilityWatch {
   std::vector<Seen> seen_{1};                    // by host id
   std::map<Conditions::Pair, uint64_t> resets_;  // from clients to gateways
   size_t groups_ = 1;
+  uint64_t terms_ = 0;  // of all groups' leaders together
+  size_t seen_commands_ = 0;
+  uint32_t widest_write_ = 0;  // the servers that the policy of any directory has demanded
   Duration skipped_{};
   Instant skip_ends_{};
   uint64_t regular_looks_ = 0;
