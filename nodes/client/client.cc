@@ -28,6 +28,7 @@
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/client/tree_steps.h"
 #include "nodes/transport/clock/clock_calls.h"
+#include "nodes/transport/former_leaders.h"
 #include "nodes/transport/members/lost_log.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/packer.h"
@@ -510,14 +511,17 @@ Task<Result<ExportResult>> Client::export_namespace(RowSink& sink, std::string s
   Parts& p = *parts_;
   ExportResult result;
   proto::ExportQuestion question{.position = {}, .snapshot = std::move(snapshot)};
+  std::optional<Address> holder;
   for (bool more = true; more;) {
-    auto answer = co_await p.calls.ask(rpc::Method::kMetadataExport,
-                                       Buffer::take(proto::encode_export(question)),
-                                       p.options.operation_limit);
+    HeldStateRequest request{.method = rpc::Method::kMetadataExport,
+                             .message = Buffer::take(proto::encode_export(question)),
+                             .limit = p.options.operation_limit,
+                             .servers = p.calls.members()->all()};
+    auto answer = co_await ask_leader_or_former(p.calls, std::move(request), holder);
     if (!answer && answer.error().is(Code::kNotFound))
       co_return fail(answer.error().as(Code::kUnavailable));
     if (!answer) co_return fail(without_doubt(std::move(answer).error()));
-    CO_TRY(part, proto::decode_export_part(answer->body.text()));
+    CO_TRY(part, proto::decode_export_part(answer->text()));
     more = part.more;
     question = {.id = part.id, .position = std::move(part.position)};
     result.rows += part.rows.size();

@@ -231,6 +231,13 @@ void GroupReplica::hear(const proto::GroupNews& news) {
 
 // --- Calls of other leaders ---
 
+bool GroupReplica::holds_export_of(const proto::GroupRequest& request) const {
+  if (request.has_keep_export()) return exports.holds(request.keep_export());
+  if (!request.has_export_part()) return false;
+  const auto question = proto::decode_export(request.export_part());
+  return question && exports.holds(question->id);
+}
+
 Task<Result<std::string>> GroupReplica::answer(proto::GroupRequest request) {
   using Request = proto::GroupRequest;
   if (request.has_lock()) {
@@ -255,7 +262,7 @@ Task<Result<std::string>> GroupReplica::answer(proto::GroupRequest request) {
     CO_TRY(may, co_await coordinator.may_unlock(question));
     co_return metadata::pack(may);
   }
-  CO_TRY_VOID(co_await group.host().read_barrier());
+  if (!holds_export_of(request)) CO_TRY_VOID(co_await group.host().read_barrier());
   switch (request.call_case()) {
     case Request::kStatus: co_return to_wire(status());
     case Request::kHeartbeat: {

@@ -67,6 +67,8 @@ class GroupReplica {
   // The group's status. Call it on the leader only.
   proto::GroupStatus status();
   Task<Result<std::string>> answer(proto::GroupRequest request);
+  // Whether the request concerns a state that this replica has frozen. That needs no leadership.
+  bool holds_export_of(const proto::GroupRequest& request) const;
   // Handles the root leader's reply to a status report. Not for the root group itself.
   void hear(const proto::GroupNews& news);
 

@@ -12,10 +12,6 @@ namespace {
 
 constexpr Duration kExportPartLimit = waits::kInsideRequest;
 
-std::unexpected<Error> export_dropped_error() {
-  return fail(Code::kNotFound, "the export took too long and was dropped; begin again");
-}
-
 }  // namespace
 
 Task<Result<FrozenGroups>> JointExports::freeze_by_locks() {
@@ -79,7 +75,7 @@ Task<Result<void>> JointExports::keep(uint64_t id, size_t first) {
   proto::GroupRequest request;
   request.set_keep_export(id);
   for (size_t i = first; i < groups.size(); ++i)
-    CO_TRY_VOID(co_await directory_.ask(groups[i], request, kExportPartLimit));
+    CO_TRY_VOID(co_await directory_.ask_about_export(groups[i], request, kExportPartLimit));
   co_return Result<void>();
 }
 
@@ -88,8 +84,12 @@ Task<Result<proto::ExportPart>> JointExports::part_of(GroupId group,
   if (group == kRootGroup) co_return root_.exports.part(question);
   proto::GroupRequest request;
   request.set_export_part(proto::encode_export(question));
-  CO_TRY(answer, co_await directory_.ask(group, std::move(request), kExportPartLimit));
+  CO_TRY(answer, co_await directory_.ask_about_export(group, std::move(request), kExportPartLimit));
   co_return proto::decode_export_part(answer.text());
+}
+
+bool JointExports::holds(uint64_t id) const {
+  return exports_.contains(id) || root_.exports.holds(id);
 }
 
 // An export's cursor is the index of a group in the export, plus the cursor within that group.
@@ -107,7 +107,7 @@ Task<Result<proto::ExportPart>> JointExports::part(proto::ExportQuestion questio
   Decoder position(question.position);
   uint32_t number = position.u32();
   if (!position.ok() || number >= exports_.at(question.id).groups.size())
-    co_return export_dropped_error();
+    co_return fail(Exports::dropped_error());
   const Export running = exports_.at(question.id);
   CO_TRY_VOID(co_await keep(question.id, number + 1));
   CO_TRY(part, co_await part_of(running.groups[number],
@@ -118,7 +118,6 @@ Task<Result<proto::ExportPart>> JointExports::part(proto::ExportQuestion questio
   }
   part.position.insert(0, Encoder().u32(number).bytes());
   part.settings = running.settings;
-  if (!part.more) exports_.erase(question.id);
   co_return part;
 }
 

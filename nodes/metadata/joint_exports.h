@@ -26,6 +26,8 @@ class JointExports {
 
   // Like Exports::part. Also works in a cluster with one group.
   Task<Result<proto::ExportPart>> part(proto::ExportQuestion question);
+  // Whether this server has begun the export, and so gives its parts even if it leads no more.
+  bool holds(uint64_t id) const;
 
  private:
   struct Export {

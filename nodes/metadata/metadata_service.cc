@@ -81,10 +81,12 @@ rpc::Reply MetadataService::redirect() const {
 
 Task<Result<rpc::Reply>> MetadataService::export_rows(rpc::Call call) {
   CO_TRY(question, proto::decode_export(call.message.text()));
-  if (!parts_.group.leading()) co_return redirect();
-  auto safe = co_await parts_.group.host().read_barrier();
-  if (!safe && safe.error().is(Code::kNotLeader)) co_return redirect();
-  if (!safe) co_return fail(safe.error());
+  if (!parts_.exports.holds(question.id)) {
+    if (!parts_.group.leading()) co_return redirect();
+    auto safe = co_await parts_.group.host().read_barrier();
+    if (!safe && safe.error().is(Code::kNotLeader)) co_return redirect();
+    if (!safe) co_return fail(safe.error());
+  }
   CO_TRY(part, co_await parts_.exports.part(std::move(question)));
   co_return leader_reply(parts_.group.host().applied(), proto::encode_export_part(part));
 }

@@ -198,7 +198,8 @@ Task<Result<rpc::Reply>> ReplicaRouter::call_group(rpc::Call call) {
   const auto redirect = [&] {
     return shared_.directory.redirect(group, host.core().leader().node ? &host : nullptr);
   };
-  if (!replica->read_server.serves(request.has_stale_read())) co_return redirect();
+  if (!replica->read_server.serves(request.has_stale_read()) && !replica->holds_export_of(request))
+    co_return redirect();
   if (request.has_news() && replica == root_) {
     proto::GroupNews news;
     CO_TRY_VOID(from_wire(request.news(), news));

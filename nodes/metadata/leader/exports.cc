@@ -34,8 +34,15 @@ Task<> Exports::run() {
 }
 
 void Exports::drop_idle() {
-  if (!group_.leading()) views_.clear();
-  std::erase_if(views_, [&](const auto& view) { return env_.now() - view.second.used > kIdleMax; });
+  std::erase_if(views_, [&](const auto& view) {
+    return env_.now() - view.second.used > (view.second.is_read ? kLookEvery : kIdleMax);
+  });
+}
+
+Error Exports::dropped_error() {
+  return {Code::kNotFound,
+          "the export was dropped, because a metadata server is lost or has restarted, or because "
+          "its reader paused for a minute; begin again"};
 }
 
 metadata::BeginImport Exports::settings() const {
@@ -44,6 +51,8 @@ metadata::BeginImport Exports::settings() const {
 
 Result<void> Exports::open(uint64_t id) {
   drop_idle();
+  if (views_.size() >= limits::kExportsMax)
+    std::erase_if(views_, [](const auto& view) { return view.second.is_read; });
   if (views_.size() >= limits::kExportsMax && !views_.contains(id))
     return fail(Code::kUnavailable,
                 "{} exports are in progress, which is the limit; try again later", views_.size());
@@ -53,8 +62,7 @@ Result<void> Exports::open(uint64_t id) {
 
 Result<void> Exports::keep(uint64_t id) {
   const auto view = views_.find(id);
-  if (view == views_.end())
-    return fail(Code::kNotFound, "the export took too long and was dropped; begin again");
+  if (view == views_.end()) return fail(dropped_error());
   view->second.used = env_.now();
   return {};
 }
@@ -80,7 +88,7 @@ Result<proto::ExportPart> Exports::part(const proto::ExportQuestion& question) {
   auto exported = view->second.snapshot.next_rows(part.position, limits::kExportPieceBytes);
   part.rows = std::move(exported.rows);
   part.more = exported.more;
-  if (!part.more) views_.erase(view);
+  view->second.is_read = !part.more;
   return part;
 }
 

@@ -1,8 +1,8 @@
 #pragma once
 // Exports: frozen states of the namespace that somebody reads part by part. Each part says where
 // the next begins, so a part may be asked for again. A state that nobody asks of for a minute is
-// dropped, and all are when the server ends or another one leads: then the reader begins again.
-// Owned by the metadata node.
+// dropped, and all are when the server ends: then the reader begins again. A state outlasts the
+// server's leadership (nodes/transport/former_leaders.h). Owned by the metadata node.
 
 #include <cstdint>
 #include <map>
@@ -26,6 +26,8 @@ class Exports {
   // For an export of several groups: freezes the state under this id, and counts it as used.
   Result<void> open(uint64_t id);
   Result<void> keep(uint64_t id);
+  bool holds(uint64_t id) const { return views_.contains(id); }
+  static Error dropped_error();
   void close(uint64_t id) { views_.erase(id); }
   metadata::BeginImport settings() const;
   // As they were when that state was frozen.
@@ -36,6 +38,7 @@ class Exports {
     metadata::Snapshot snapshot;
     metadata::BeginImport settings;
     Instant used;
+    bool is_read = false;  // it stays for a moment, since the last answer may get lost
   };
   void drop_idle();
 

@@ -5,9 +5,20 @@
 #include "core/rpc/client.h"
 #include "core/rpc/waits.h"
 #include "nodes/metadata/raft/leader_replies.h"
+#include "nodes/transport/former_leaders.h"
 #include "nodes/transport/lost_group.h"
 
 namespace dogfs::nodes {
+namespace {
+
+// A refusal concerns this server's key. Its client has the right, and must ask another server.
+Error error_for_client(GroupId group, Error error) {
+  if (!error.is(Code::kDenied)) return error;
+  return {Code::kUnavailable,
+          fmt::format("metadata group {} refuses this server: {}", group, error.message)};
+}
+
+}  // namespace
 
 GroupDirectory::GroupDirectory(Env& env, MetadataGroup& root, RaftPeers& peers, rpc::Client& client,
                                Address self)
@@ -124,18 +135,28 @@ void GroupDirectory::add_groups(proto::MetadataReply& reply) const {
   for (const auto& [group, entry] : groups_) reply.add_groups(group.value);
 }
 
-Task<Result<Buffer>> GroupDirectory::ask(GroupId group, proto::GroupRequest request,
-                                         Duration limit) {
+// Returns the call's limit on the present links.
+Duration GroupDirectory::prepare_call(GroupId group, proto::GroupRequest& request, Duration limit) {
   request.set_group(group.value);
   calls_.set_attempt_limit(root_.host().stretched(waits::kSearch, round_trips::kCommit));
-  limit = root_.host().stretched(limit, round_trips::kGroupCall);
+  return root_.host().stretched(limit, round_trips::kGroupCall);
+}
+
+Task<Result<Buffer>> GroupDirectory::ask(GroupId group, proto::GroupRequest request,
+                                         Duration limit) {
+  limit = prepare_call(group, request, limit);
   auto answer = co_await calls_.ask(rpc::Method::kCallGroup, rpc::serialize(request), limit, group);
-  // The refusal concerns this server's key. Its client has the right, and must ask another server.
-  if (!answer && answer.error().is(Code::kDenied))
-    co_return fail(Code::kUnavailable, "metadata group {} refuses this server: {}", group,
-                   answer.error().message);
-  if (!answer) co_return fail(std::move(answer).error());
+  if (!answer) co_return fail(error_for_client(group, std::move(answer).error()));
   co_return std::move(answer->body);
+}
+
+Task<Result<Buffer>> GroupDirectory::ask_about_export(GroupId group, proto::GroupRequest request,
+                                                      Duration limit) {
+  limit = prepare_call(group, request, limit);
+  HeldStateRequest held{rpc::Method::kCallGroup, rpc::serialize(request), limit, group, servers()};
+  auto body = co_await ask_leader_or_former(calls_, std::move(held), export_holders_[group]);
+  if (!body) co_return fail(error_for_client(group, std::move(body).error()));
+  co_return body;
 }
 
 Duration GroupDirectory::call_timeout_for(GroupId group) const {

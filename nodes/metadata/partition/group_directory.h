@@ -69,6 +69,8 @@ class GroupDirectory {
 
   // Errors as for MetadataCalls::ask; they name the group. Slow links extend `limit`.
   Task<Result<Buffer>> ask(GroupId group, proto::GroupRequest request, Duration limit);
+  // The same for a state that the group's leader has frozen. It may have handed over since.
+  Task<Result<Buffer>> ask_about_export(GroupId group, proto::GroupRequest request, Duration limit);
   // The limit for a call on behalf of a client. It is short for an unresponsive group, so that the
   // client learns which group it is before it times out.
   Duration call_timeout_for(GroupId group) const;
@@ -91,6 +93,7 @@ class GroupDirectory {
   };
 
   Known& known(GroupId group);
+  Duration prepare_call(GroupId group, proto::GroupRequest& request, Duration limit);
 
   Env& env_;
   MetadataGroup& root_;
@@ -98,6 +101,7 @@ class GroupDirectory {
   MetadataCalls calls_;
   std::map<GroupId, Known> groups_;
   std::map<GroupId, ReadServer*> read_servers_;
+  std::map<GroupId, std::optional<Address>> export_holders_;
 };
 
 }  // namespace dogfs::nodes

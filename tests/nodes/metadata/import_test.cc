@@ -8,6 +8,7 @@
 #include "nodes/client/admin/group_steps.h"
 #include "nodes/client/client.h"
 #include "nodes/client/group_admin.h"
+#include "nodes/client/put/put_parts.h"
 #include "nodes/metadata/metadata_node.h"
 #include "nodes/metadata/partition/group_options.h"
 #include "sim/world/host.h"
@@ -26,7 +27,7 @@ constexpr int kChunk = 7;
 
 std::string metadata_name(uint32_t number) { return fmt::format("meta-{}", number); }
 
-class Collected final : public RowSink {
+class Collected : public RowSink {
  public:
   Task<Result<void>> take(metadata::BeginImport now,
                           std::vector<metadata::ImportedRow> part) override {
@@ -36,6 +37,19 @@ class Collected final : public RowSink {
   }
   metadata::BeginImport settings;
   std::vector<metadata::ImportedRow> rows;
+};
+
+class SlowlyCollected final : public Collected {
+ public:
+  explicit SlowlyCollected(Env& env) : env_(env) {}
+  Task<Result<void>> take(metadata::BeginImport now,
+                          std::vector<metadata::ImportedRow> part) override {
+    co_await env_.sleep(6s);
+    co_return co_await Collected::take(now, std::move(part));
+  }
+
+ private:
+  Env& env_;
 };
 
 class Bench {
@@ -86,6 +100,22 @@ class Bench {
     metadata_.at(server)->power_off();
     metadata_.at(server)->boot();
     world_.run_for(10s);
+  }
+
+  // Pauses each metadata server in turn, so that all groups get other leaders meanwhile.
+  void run_through_elections(Script script) {
+    if (client_.up()) client_.crash();
+    bool ended = false;
+    client_.set_main([&](Env& env) { return client_main(env, script, ended); });
+    client_.boot();
+    for (sim::Host* host : metadata_) {
+      world_.run_for(2s);
+      host->process()->pause();
+      world_.run_for(3s);
+      host->process()->resume();
+    }
+    world_.run_for(30s);
+    REQUIRE(ended);
   }
 
   void split_into(uint32_t groups) {
@@ -250,6 +280,27 @@ TEST_CASE("files are read back after every metadata disk was destroyed and an ex
   bench.run([&](Client& client) { return put_all(client, later); });
   bench.run([&](Client& client) { return get_all(client, later); });
   bench.run([&](Client& client) { return get_all(client, files); });
+}
+
+Task<> export_slowly(Client& client, size_t rows) {
+  SlowlyCollected collected(client.put_parts().env);
+  co_await export_all(client, collected);
+  CHECK_EQ(collected.rows.size(), rows);
+}
+
+TEST_CASE("an export goes on when the groups get other leaders") {
+  Files files;
+  for (uint64_t i = 0; i < 8; ++i) files[fmt::format("/d/{}", i)] = pattern(10, i);
+  for (uint32_t seed = 1; seed <= 3; ++seed) {
+    CAPTURE(seed);
+    Bench bench(seed);
+    Collected before;
+    bench.split_into(3);
+    bench.run([&](Client& client) { return put_all(client, files); });
+    bench.run([&](Client& client) { return export_all(client, before); });
+    bench.run_through_elections(
+        [&](Client& client) { return export_slowly(client, before.rows.size()); });
+  }
 }
 
 Task<Result<void>> import_by_plan(Client& client, const Collected& collected) {
