@@ -98,9 +98,10 @@ Task<bool> PendingPut::is_in_vain(PutTarget& target) {
 
 Task<Result<metadata::ObjectOutcome>> PendingPut::upload(PutTarget& target) {
   auto started = co_await start(target);
-  if (!started) {
-    CO_TRY(again, co_await must_encrypt_after_all(target, started.error()));
-    if (again) started = co_await start(target);
+  while (!started) {
+    CO_TRY(again, co_await choose_key_again(target, started.error()));
+    if (!again) break;
+    started = co_await start(target);
   }
   if (!started && may_be_applied(started.error()))
     co_return fail(without_doubt(started.error()).in("nothing was stored"));

@@ -59,7 +59,7 @@ class PendingPut {
   // The key functions are defined in pending_put_keys.cc.
   bool names_key() const;
   Task<Result<void>> choose_key(PutTarget& target, bool ask);
-  Task<Result<bool>> must_encrypt_after_all(PutTarget& target, Error refused);
+  Task<Result<bool>> choose_key_again(PutTarget& target, Error refused);
 
   const PutParts parts_;
   const std::string path_;
@@ -70,6 +70,7 @@ class PendingPut {
   std::optional<PackedBytes> packed_;
   std::optional<StagedBytes::Uploaded> uploaded_;
   bool begun_ = false;
+  bool met_changed_directory_ = false;
   bool takes_calls_ = true;
 };
 

@@ -32,9 +32,9 @@ Task<Result<void>> PendingPut::choose_key(PutTarget& target, bool ask) {
   co_return Result<void>();
 }
 
-// True: the error came from an encrypted directory that refuses plain bytes, and the put has that
-// directory's key now.
-Task<Result<bool>> PendingPut::must_encrypt_after_all(PutTarget& target, Error refused) {
+// True: the error came from an encrypted directory that refuses plain bytes, and another attempt
+// may succeed. The put has that directory's key now, or the directory is encrypted no more.
+Task<Result<bool>> PendingPut::choose_key_again(PutTarget& target, Error refused) {
   if (key_ || !refused.is(Code::kUnsupported)) co_return false;
   parts_.packer.forget(path_);
   CO_TRY_VOID(co_await choose_key(target, true));
@@ -46,6 +46,7 @@ Task<Result<bool>> PendingPut::must_encrypt_after_all(PutTarget& target, Error r
   const bool no_directory =
       !layout && (layout.error().is(Code::kNotFound) || layout.error().is(Code::kPrecondition));
   if (no_directory && !target.object) co_return fail(layout.error());
+  if (!std::exchange(met_changed_directory_, true)) co_return true;
   co_return fail(Code::kUnavailable,
                  "nothing was stored: the directory of {:?} was removed, or its encryption "
                  "changed, during the put; try again",

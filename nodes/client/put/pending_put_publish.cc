@@ -84,7 +84,7 @@ PendingPut::Attempt PendingPut::publish_inline(Publication& publication) {
                                                      .cell_bytes = options_.cell_bytes},
                                  publication);
   if (made) co_return small_result(*std::move(made));
-  CO_TRY(again, co_await must_encrypt_after_all(publication.target, made.error()));
+  CO_TRY(again, co_await choose_key_again(publication.target, made.error()));
   if (again) {
     co_await bytes_.choose_storage_method(key_);
     co_return std::nullopt;
@@ -137,7 +137,7 @@ PendingPut::Attempt PendingPut::publish_upload(Publication& publication) {
   }
   co_await lease.abandon();
   // If the directory now demands encryption, return a retryable error: the next put will encrypt.
-  const auto again = co_await must_encrypt_after_all(publication.target, made.error());
+  const auto again = co_await choose_key_again(publication.target, made.error());
   if (again && *again)
     co_return fail(Code::kUnavailable, made.error(),
                    "nothing was stored: the directory of {:?} became encrypted while its bytes "
