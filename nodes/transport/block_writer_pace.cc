@@ -120,7 +120,18 @@ Instant BlockWriter::excused_until(const ShardSender& sender, Duration patience)
   const rpc::LinkEstimate link = sender.link();
   const uint64_t rate = congested_rate(sender);
   if (rate == 0) return sender.last_progress() + distance_allowance(link.round_trip_min);
-  return sender.moved() + std::min(patience, sender.patience()) + congestion_allowance(link, rate);
+  // TCP doubles its pauses. So after the other shards have left the link, a stall that they caused
+  // goes on for at most as long again.
+  Instant shared_until = sender.moved();
+  for (const auto& other : senders_)
+    if (other.get() != &sender)
+      shared_until = std::max(shared_until, other->state() == ShardSender::State::kSending
+                                                ? env_.now()
+                                                : other->link().delivered);
+  const Duration backed_off =
+      2 * (shared_until - sender.moved()) + waits::kRoundTrips * link.round_trip;
+  return sender.moved() + std::min(patience, sender.patience()) +
+         std::min(congestion_allowance(link, rate), backed_off);
 }
 
 // The usual rate of the others if half of them have been congested; otherwise 0.
