@@ -39,7 +39,8 @@ class NeedsCheck {
     if (needs_.writes && !can_write()) return {"servers_for_write"};
     Promise promise = needs_.reads ? promise_of_read() : Promise();
     promise.needs_repeats = (is_limited_below(kPromisedTimeMin) && !is_all_well()) ||
-                            may_cut_transaction_short() || may_have_lost_locks(caller);
+                            may_cut_transaction_short() ||
+                            may_be_refused_early(caller, meanwhile) || may_have_lost_locks(caller);
     return promise;
   }
 
@@ -116,6 +117,12 @@ class NeedsCheck {
     return worst_.has_several_groups &&
            is_limited_below(
                std::min<Duration>(kPromisedRoundTrips * worst_.round_trip, kPromisedTimeMin));
+  }
+  // A client does not wait again for a group that has failed it. The group has T to elect a leader.
+  bool may_be_refused_early(uint32_t caller, const Conditions& meanwhile) const {
+    return meanwhile.has_several_groups && meanwhile.changes_groups && recent_ != worst_ &&
+           NeedsCheck(record_, recent_, recent_, needs_).of(caller, meanwhile).broken_need ==
+               "majority";
   }
   // A caller whose own time limit is below T cannot wait for a failover, for the first election of
   // a new group, or for a mount's lease.

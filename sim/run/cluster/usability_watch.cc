@@ -22,6 +22,7 @@ constexpr uint64_t kLooksPerReadOfSettings = 5;
 constexpr Duration kOverloadingWork = kLookAtWorldEvery * 9 / 10;
 // The leaders then count the skipped time, and end all that has expired.
 constexpr Duration kSkipIsCountedWithin = 2s;
+constexpr Duration kLeaderStepsWithin = 1s;
 // A disk has room while it has so many blocks and so great a part free.
 constexpr uint64_t kRoomInBlocks = 4;
 constexpr uint64_t kRoomShare = 10;
@@ -238,7 +239,9 @@ void UsabilityWatch::find_voters() {
   now_.changes_groups =
       std::exchange(groups_, raft_.groups().size()) != raft_.groups().size() ||
       (now_.voters != before && !now_.is_forming) || has_new_leader ||
-      std::ranges::any_of(raft_.groups(), [](const auto& entry) { return !entry.second.leader; });
+      std::ranges::any_of(raft_.groups(), [this](const auto& entry) {
+        return !entry.second.led_at || cluster_.now() - *entry.second.led_at > kLeaderStepsWithin;
+      });
 }
 
 }  // namespace dogfs::sim

@@ -51,6 +51,7 @@ class ScheduleSteps final : public StepFamily {
     std::optional<uint64_t> taken_when_healed;
     metadata::SnapshotNumber newest = 0;
     int64_t newest_date = 0;
+    bool may_be_running = false;  // a run was due when the schedule changed, and may still end
     std::map<metadata::SnapshotNumber, int64_t>
         seen;  // the true dates at the last look, in seconds
   };
@@ -130,6 +131,8 @@ class ScheduleSteps final : public StepFamily {
     co_await check();
     PromisedSchedule& schedule = schedules_[path];
     const bool removes = schedule.every_seconds > 0 && random_.chance(1, 4);
+    if (const int64_t every = schedule.every_seconds; every > 0)
+      schedule.may_be_running = program_.now() / every != schedule.newest_date / every;
     schedule.every_seconds = program_.is_alone ? 1800 << random_.below(3) : 7;
     if (removes) schedule.every_seconds = 0;
     schedule.keep = removes ? KeepPromise() : KeepPromise::generate(random_, program_.is_alone);
@@ -159,7 +162,8 @@ class ScheduleSteps final : public StepFamily {
       const int64_t date = present[snapshot.number] = snapshot.created.seconds();
       if (snapshot.number <= schedule.newest) continue;
       const int64_t every = schedule.every_seconds;
-      if (program_.is_alone && !program_.clocks_were_wrong &&
+      if (!std::exchange(schedule.may_be_running, false) && program_.is_alone &&
+          !program_.clocks_were_wrong &&
           (every == 0 || date / every == schedule.newest_date / every))
         program_.report(Oracle::kExpiry, "the schedule of " + path + " has run too often");
       ++schedule.taken;
