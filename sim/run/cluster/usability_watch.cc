@@ -23,6 +23,8 @@ constexpr Duration kOverloadingWork = kLookAtWorldEvery * 9 / 10;
 // The leaders then count the skipped time, and end all that has expired.
 constexpr Duration kSkipIsCountedWithin = 2s;
 constexpr Duration kLeaderStepsWithin = 1s;
+// The longest delay of a drawn crash, and the silence after which a leader ends a lease.
+constexpr Duration kCrashedLeasesEndWithin = 5s;
 // A disk has room while it has so many blocks and so great a part free.
 constexpr uint64_t kRoomInBlocks = 4;
 constexpr uint64_t kRoomShare = 10;
@@ -53,6 +55,15 @@ void UsabilityWatch::note_struck_message(const Host& host, Instant until) {
   add_new_machines();
   Instant& end = seen_[host.id()].misses_message_until;
   end = std::max(end, until);
+  look();
+}
+
+void UsabilityWatch::note_crashing_worker() {
+  add_new_machines();
+  for (const Host* host : cluster_.mounts()) {
+    Instant& end = seen_[host->id()].may_hold_leases_until;
+    end = std::max(end, cluster_.now() + kCrashedLeasesEndWithin);
+  }
   look();
 }
 

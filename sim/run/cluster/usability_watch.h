@@ -29,6 +29,8 @@ class UsabilityWatch {
   // A step has taken a message of this host out of its connection. TCP never does so, and nothing
   // is promised to that host before `until`.
   void note_struck_message(const Host& host, Instant until);
+  // The worker of some mount is about to crash, and nobody can recall its leases then.
+  void note_crashing_worker();
   // Brings the record up to the present moment.
   const UsabilityRecord& look();
   // The id of the host whose process is running; 0 between events.

@@ -247,6 +247,7 @@ SystemCall<> GeneratedPrograms::take_turn(Needs needs) {
 SystemCall<> GeneratedPrograms::crash_during(SystemCall<> call) {
   const uint64_t longest = random_.chance(4, 5) ? static_cast<uint64_t>(commit_time_.count())
                                                 : uint64_t{1} << random_.between(20, 31);
+  if (setting_.mount.leases) record_.on_crash();
   const auto outcome =
       co_await first_.crash_during(std::move(call), Duration(random_.below(longest)));
   const bool is_cut = !outcome && outcome.error() == ECONNABORTED;

@@ -163,7 +163,10 @@ SystemCall<> LockFaultCase::evict() {
 
 // Injects the fault, and returns when the rival finds the lock free.
 SystemCall<> LockFaultCase::inject_fault(Descriptor rival_file) {
-  if (setting_.kind == Kind::kCrash) co_await holder_.restart_worker();
+  if (setting_.kind == Kind::kCrash) {
+    if (setting_.mount.leases) record_.on_crash();
+    co_await holder_.restart_worker();
+  }
   if (setting_.kind == Kind::kEviction) CO_TRY_VOID(co_await evict());
   for (;;) {
     const uint64_t elections = setting_.elections();

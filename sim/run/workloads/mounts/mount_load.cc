@@ -132,6 +132,8 @@ MountLoad::MountLoad(const RunContext& run)
                                                    machines_.random("mounts", 0), run.violations)) {
   record_->operations = &run.operations;
   record_->errors = &run.errors;
+  if (run.simulation != nullptr)
+    record_->on_crash = [&watch = run.simulation->usability] { watch.note_crashing_worker(); };
   gateway_ =
       machines_.add(Machines::Part::kGateway, [this](Env& env) { return gateway_main(env); });
   hosts_.push_back(

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -140,6 +141,8 @@ class MountRecord {
   Violations& violations;
   OperationLog* operations = nullptr;
   ErrorJudge* errors = nullptr;
+  // Called before a worker crashes. Its leases hold other clients up until they run out.
+  std::function<void()> on_crash = [] {};
   std::string visitor;  // the host name of the unmounted client
   Tally tally;
   // The mount and the inode of each failed close, kept until an fsync.
