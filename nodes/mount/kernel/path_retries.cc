@@ -17,6 +17,7 @@ constexpr uint32_t kLookupsPerRetryMax = 256;
 // These two do not count the time of the retry's lookups. Only an open shows its end to the mount.
 constexpr Duration kOpenRetriedWithin = 30s;
 constexpr Duration kCallRetriedWithin = 5s;
+constexpr Duration kPathWalkedWithin = 1s;
 // A directory that stays locked for so long is probably locked by the caller's own rename.
 constexpr Duration kLockPatience = 100ms;
 
@@ -219,6 +220,10 @@ Task<MountResult<InodePointer>> PathRetries::refuse_lookup(Lookup lookup, MountF
     const Retry* retry = retry_of(lookup.thread);
     if (!would_retry_help(call, lookup.name) ||
         (retry != nullptr && retry->found.contains(lookup.name.first)))
+      co_return refuse(ENOENT);
+    // Without a cached name of the directory, a call that the mount cannot see has begun there.
+    if (call.kind == ThreadCall::kUnknown &&
+        parts_.kernel_names.names_of(lookup.name.first, lookup.sent - kPathWalkedWithin).empty())
       co_return refuse(ENOENT);
     suspect_retry(lookup, call);
     co_return refuse(failure);

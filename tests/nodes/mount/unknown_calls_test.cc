@@ -143,7 +143,11 @@ TEST_CASE("a hidden caller loses a rename in the directory at which its last ret
 }
 
 TEST_CASE("a path from a removed directory is missing, also after the kernel has dropped a name") {
-  run_beside_rival({}, [&](Env& env, Kernel& own, Kernel& rival) -> Task<> {
+  KernelTraits traits;
+  SUBCASE("the call is seen") {}
+  SUBCASE("the call is hidden") { traits.hides_calls = true; }
+  SUBCASE("the thread is hidden") { traits.hides_threads = true; }
+  run_beside_rival(traits, [&](Env& env, Kernel& own, Kernel& rival) -> Task<> {
     CHECK(co_await own.make_directory(own.root(), "tree", 1));
     const auto tree = (co_await own.look_up(own.root(), "tree", 1)).value();
     const auto same = (co_await rival.look_up(rival.root(), "tree", 1)).value();
@@ -152,7 +156,7 @@ TEST_CASE("a path from a removed directory is missing, also after the kernel has
     CHECK(co_await own.file_system().look_up(tree->number, "file", {.thread = 2}));
     CHECK(co_await rival.remove_path(rival.root(), "tree/file", false, 1));
     CHECK(co_await rival.remove_path(rival.root(), "tree", true, 1));
-    co_await env.sleep(2 * mount::MountOptions().cache_for);
+    co_await env.sleep(3 * mount::MountOptions().cache_for);
     const auto opened = co_await own.open(tree, "file", {1, {.reads = true}});
     CHECK_EQ(opened ? 0 : opened.error(), ENOENT);
   });
