@@ -210,7 +210,13 @@ bool BlockReader::is_late(Progress& progress, uint32_t index, Progress::UnderWay
   // A distant server has just answered its handshake, and nothing is known of the link's rate.
   const bool is_unmeasured =
       others == 0 && link.connected > asked.begun && link.round_trip >= rpc::kWideAreaRoundTrip;
-  const bool link_is_full = rpc.own_link().congested > lately || is_unmeasured;
+  // The connection of one slow server is congested, too. The rate that others have reached tells.
+  const uint64_t link_rate =
+      rate_of(rpc.stats().bytes_received - asked.received.link, now - asked.begun);
+  const bool link_is_full =
+      is_unmeasured ||
+      (rpc.own_link().congested > lately &&
+       !has_spare_capacity(link_rate, others_than(index, progress.begun).reached_rate));
   Duration silence_max = parts_.hedge + (link_is_full ? pause : 2 * link.round_trip_min);
   if (is_unmeasured && link.receive_rate == 0) silence_max = parts_.limit;
   silence_max = std::min(silence_max, call->due() - call->moved() - parts_.limit / 4);
