@@ -165,11 +165,6 @@ Hindrances UsabilityWatch::hindrances_of(Host& host) {
   Hindrances found;
   if (role == MachineRole::kMetadata || role == MachineRole::kChunk)
     found = hindrances_of_server(host);
-  // A server learns of new space only from a disk that answers for the time of a heartbeat.
-  found.add(Hindrance::kNoRoom,
-            cluster_.now() < seen.may_seem_full_until && found.any_of({Hindrance::kDisk}));
-  if (found.any_of({Hindrance::kNoRoom}))
-    seen.may_seem_full_until = cluster_.now() + kSpaceIsLookedAtWithin;
   const bool has_restarted = std::exchange(seen.boots, host.boots()) != host.boots();
   const bool is_first = host.boots() == 1;
   const bool is_down = !host.up() || host.process()->ended() || host.process()->is_terminating();
@@ -186,6 +181,12 @@ Hindrances UsabilityWatch::hindrances_of(Host& host) {
   found.add(Hindrance::kNetwork,
             host.has_firewall() || cluster_.world().fabric().has_trouble_with_names(host));
   found.add(Hindrance::kNetwork, cluster_.now() < seen.misses_message_until);
+  // A server learns of new space only once it has run, with a sound disk, for a heartbeat's time.
+  found.add(Hindrance::kNoRoom,
+            cluster_.now() < seen.may_seem_full_until &&
+                found.any_of({Hindrance::kDisk, Hindrance::kPaused, Hindrance::kDown}));
+  if (found.any_of({Hindrance::kNoRoom}))
+    seen.may_seem_full_until = cluster_.now() + kSpaceIsLookedAtWithin;
   if (role != MachineRole::kMount) return found;
   const auto is_own = [&host](Conditions::Pair pair) {
     return pair.first == host.id() || pair.second == host.id();
