@@ -84,8 +84,13 @@ class MachineSteps final : public StepFamily {
     co_return fmt::format("the trusted time is off by {} s", ahead - error / 1s);
   }
 
+  // The command names every server, and a drawn restart may meet it.
   Task<bool> accept_clocks() {
-    return program_.insist([this] { return ignore_answer(client_.accept_time()); });
+    if (co_await program_.run.errors.watch("accepting the clocks", client_.accept_time(), {},
+                                           kEveryMetadataServer))
+      co_return true;
+    co_await program_.await_calm();
+    co_return co_await program_.insist([this] { return ignore_answer(client_.accept_time()); });
   }
 
   // A single machine follows a long step of its clock by half a second each second.
