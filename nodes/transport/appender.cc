@@ -425,8 +425,9 @@ Task<Result<Appended>> Appender::store(Buffer record) {
                    record.size(), limits::kAppendRecordBytesMax);
   while (under_way_.size() >= limits::kRecordsInFlightMax) co_await changed_.wait();
   // The log of a block that was sealed long ago is gone, and could not tell of a record in doubt.
-  const Duration idle = parts_.env.now() - std::exchange(last_record_, parts_.env.now());
-  if (idle >= parts_.calls.idle_max() && under_way_.empty() && !options_.anew) place_.reset();
+  const bool was_idle = last_record_.is_older_than(parts_.calls.idle_max(), parts_.env);
+  last_record_.note(parts_.env);
+  if (was_idle && under_way_.empty() && !options_.anew) place_.reset();
   Attempt attempt{.record = std::move(record),
                   .request = ++last_request_,
                   .deadline = parts_.env.now() + limit()};

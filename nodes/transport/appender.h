@@ -21,6 +21,7 @@
 #include "core/namespace/api/commands.h"
 #include "core/rpc/message_codec.h"
 #include "nodes/transport/append_sealer.h"
+#include "nodes/transport/last_use.h"
 #include "nodes/transport/links/primary_watch.h"
 #include "nodes/transport/overload/space_wait.h"
 
@@ -131,7 +132,7 @@ class Appender {
   PrimaryWatch watch_;
   const uint64_t writer_;
   uint64_t last_request_ = 0;
-  Instant last_record_ = parts_.env.now();
+  LastUse last_record_{parts_.env};
   std::set<uint64_t> under_way_;
   metadata::FileHandle file_;
   Place place_;                          // the open block; null until it is looked up

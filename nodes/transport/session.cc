@@ -140,7 +140,7 @@ Task<Result<void>> Session::open(Duration limit) {
   shared_->registered = std::make_shared<Registered>();
   shared_->registered->client = opened->client;
   shared_->registered->inline_bytes = opened->inline_bytes;
-  shared_->registered->opened = env_.now();
+  shared_->registered->opened.note(env_);
   co_return Result<void>();
 }
 
@@ -200,7 +200,8 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
                      "status",
                      calls_.leader_in_words(way.group()), to_ms(limit_));
     }
-    if (env_.now() - std::max(lane.used, registered->opened) >= calls_.idle_max()) {
+    if (lane.used.is_older_than(calls_.idle_max(), env_) &&
+        registered->opened.is_older_than(calls_.idle_max(), env_)) {
       CO_TRY_VOID(co_await try_idle(registered, lane, route, way));
       continue;
     }
@@ -230,7 +231,7 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
       continue;
     }
     note(answer->index);
-    lane.used = env_.now();
+    lane.used.note(env_);
     if (!decoded) co_return fail(Code::kUnknown, "an answer that says {}", decoded.error().message);
     metadata::Response& response = *decoded;
     if (response) co_return At<metadata::Reply>{answer->index, std::move(*response)};
@@ -251,7 +252,7 @@ Task<Result<void>> Session::try_idle(std::shared_ptr<Registered> registered, Lan
   const Request request(for_nobody(*this), registered, lane);
   const auto stored = co_await settle(request.numbers(route), way.left());
   if (!stored && !may_be_applied(stored.error())) co_return fail(stored.error());
-  lane.used = env_.now();
+  lane.used.note(env_);
   if (!stored && !route && shared_->registered == registered) shared_->registered.reset();
   co_return Result<void>();
 }

@@ -22,6 +22,7 @@
 #include "core/env/task.h"
 #include "core/namespace/api/commands.h"
 #include "core/namespace/api/queries.h"
+#include "nodes/transport/last_use.h"
 #include "nodes/transport/request_window.h"
 #include "nodes/transport/sent_request.h"
 
@@ -107,14 +108,14 @@ class Session {
   struct Lane {
     explicit Lane(Env& env) : room(env) {}
     RequestWindow window;
-    Event room;                     // a request has ended
-    Instant used = Instant::min();  // when the log last answered
+    Event room;    // a request has ended
+    LastUse used;  // when the log last answered
   };
   // One registration at the metadata leader. Requests keep the one that they began with.
   struct Registered {
     ClientId client;
     uint32_t inline_bytes = 0;
-    Instant opened;
+    LastUse opened;
     RequestId last_request;
     std::map<GroupId, Lane> lanes;
 

@@ -334,6 +334,18 @@ TEST_CASE("an expired session is replaced, and a doubtful request on it is unkno
   CHECK((codes == std::vector<std::string>{"ok", "ok", "unknown", "ok"}));
 }
 
+TEST_CASE("a change after a suspend finds its session expired before it is in doubt") {
+  LocalCluster cluster({});
+  REQUIRE(cluster.run([&](Env&, Client& client) -> Task<> {
+    CHECK(co_await client.make_directory("/before", false, std::nullopt));
+    for (const auto& session : cluster.metadata.machine.sessions({}, 10))
+      cluster.metadata.apply(metadata::ExpireSession{session.client, session.epoch});
+    cluster.client_host.set_wall_offset(std::chrono::hours(1));
+    cluster.metadata.replies_to_lose = 1;
+    CHECK(co_await client.make_directory("/after", false, std::nullopt));
+  }));
+}
+
 Task<> put_conditions(Client& client, std::vector<std::string>& codes) {
   Outcome outcome;
   const auto note = [&](const Outcome& o) { codes.push_back(code_of(o.put)); };
