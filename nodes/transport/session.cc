@@ -19,6 +19,32 @@ namespace {
 // The session of any client that ends in a group meanwhile costs a try.
 constexpr int kTriesInGroup = 8;
 
+// Sends the request's numbers again, with an operation that needs no right and no space, and that
+// never succeeds. So this works at every cluster version.
+Task<Result<MetadataAnswer>> ask_for_outcome(MetadataCalls& calls,
+                                             std::optional<metadata::Asker> asker, SentRequest sent,
+                                             Duration limit) {
+  metadata::Command command{.client = sent.client,
+                            .request = sent.request,
+                            .acknowledged_below = sent.acknowledged_below,
+                            .wall = {},
+                            .operation = metadata::RenewLease{},
+                            .asker = std::move(asker)};
+  if (sent.is_routed) command.route = metadata::Route{sent.group, sent.seen};
+  auto answer = co_await calls.ask(rpc::Method::kMetadataExecute,
+                                   Buffer::take(proto::encode_command(command)), limit, sent.group);
+  if (!answer) {
+    // An import may have replaced the cluster by one that lacks the group.
+    const bool is_final = answer.error().is(Code::kDenied) ||
+                          std::ranges::count(calls.routes().groups(), sent.group) == 0;
+    co_return fail(answer.error().as(is_final ? Code::kUnknown : Code::kUnavailable));
+  }
+  if (metadata::index_at(answer->index) < sent.seen)
+    co_return fail(Code::kUnknown, "metadata group {} has lost entries since request {} was sent",
+                   sent.group, sent.request);
+  co_return answer;
+}
+
 }  // namespace
 
 bool Session::Registered::has_room(const Lane& lane) const {
@@ -218,8 +244,13 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     // A refusal that does not come from the log leaves earlier attempts in doubt. The log can tell.
     if (!answer && may_be_applied(answer.error()) && way.has_time() &&
         !way.is_from_other_history() && !std::exchange(has_settled, true)) {
-      const auto stored = co_await settle(request.numbers(route), way.left());
-      if (stored && !*stored && !way.is_from_other_history()) {
+      auto stored = co_await ask_for_outcome(calls_, asker_, request.numbers(route), way.left());
+      const auto outcome = stored && !way.is_from_other_history()
+                               ? proto::decode_response(stored->body.text())
+                               : fail(answer.error());
+      if (outcome && *outcome) {
+        answer = std::move(stored);
+      } else if (outcome && !outcome->error().is(Code::kUnknown)) {
         if (watcher_) watcher_(std::nullopt);
         continue;
       }
@@ -257,29 +288,9 @@ Task<Result<void>> Session::try_idle(std::shared_ptr<Registered> registered, Lan
   co_return Result<void>();
 }
 
-// Sends the request's numbers again, with an operation that needs no right and no space, and that
-// never succeeds. So this works at every cluster version.
 Task<Result<metadata::Response>> Session::settle(SentRequest sent, Duration limit) {
-  metadata::Command command{.client = sent.client,
-                            .request = sent.request,
-                            .acknowledged_below = sent.acknowledged_below,
-                            .wall = {},
-                            .operation = metadata::RenewLease{},
-                            .asker = asker_};
-  if (sent.is_routed) command.route = metadata::Route{sent.group, sent.seen};
-  const auto answer =
-      co_await calls_.ask(rpc::Method::kMetadataExecute,
-                          Buffer::take(proto::encode_command(command)), limit, sent.group);
-  if (!answer) {
-    // An import may have replaced the cluster by one that lacks the group.
-    const bool is_final = answer.error().is(Code::kDenied) ||
-                          std::ranges::count(calls_.routes().groups(), sent.group) == 0;
-    co_return fail(answer.error().as(is_final ? Code::kUnknown : Code::kUnavailable));
-  }
-  if (metadata::index_at(answer->index) < sent.seen)
-    co_return fail(Code::kUnknown, "metadata group {} has lost entries since request {} was sent",
-                   sent.group, sent.request);
-  auto response = proto::decode_response(answer->body.text());
+  CO_TRY(answer, co_await ask_for_outcome(calls_, asker_, sent, limit));
+  auto response = proto::decode_response(answer.body.text());
   if (!response) co_return fail(response.error().as(Code::kUnknown));
   if (!*response && response->error().is(Code::kUnknown)) co_return fail(response->error());
   co_return Result<metadata::Response>(std::in_place, *std::move(response));

@@ -113,6 +113,7 @@ rpc::Reply LocalMetadata::answer(std::string body) const {
 
 Task<Result<rpc::Reply>> LocalMetadata::execute(rpc::Call call) {
   CO_TRY(command, proto::decode_command(call.message.text()));
+  if (model_.refuses(command)) co_return fail(Code::kDenied, "the test refuses this command");
   ++model_.executed;
   model_.falsify(command.operation);
   if (model_.tells_time) command.wall = env_.wall_now();

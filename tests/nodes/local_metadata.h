@@ -34,6 +34,8 @@ struct MetadataModel {
   // What a test sees and turns.
   int executed = 0;         // commands that reached the machine, repeated ones included
   int replies_to_lose = 0;  // of the next commands
+  // A command that it matches is refused before the log, as by a guard of the leader.
+  std::function<bool(const metadata::Command&)> refuses = [](const auto&) { return false; };
   Duration known_server_registers_in{};
   bool compacts = false;  // hands sparse blocks out, at every heartbeat
   int moves = 0;          // of bytes in packs, that were done

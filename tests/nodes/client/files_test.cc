@@ -346,6 +346,19 @@ TEST_CASE("a change after a suspend finds its session expired before it is in do
   }));
 }
 
+TEST_CASE("a change whose repetition is refused gets the answer of its first attempt") {
+  LocalCluster cluster({});
+  REQUIRE(cluster.run([&](Env&, Client& client) -> Task<> {
+    CHECK(co_await client.make_directory("/before", false, std::nullopt));
+    cluster.metadata.replies_to_lose = 1;
+    cluster.metadata.refuses = [&](const metadata::Command& command) {
+      return cluster.metadata.replies_to_lose == 0 &&
+             std::holds_alternative<metadata::MakeDirectory>(command.operation);
+    };
+    CHECK(co_await client.make_directory("/made", false, std::nullopt));
+  }));
+}
+
 Task<> put_conditions(Client& client, std::vector<std::string>& codes) {
   Outcome outcome;
   const auto note = [&](const Outcome& o) { codes.push_back(code_of(o.put)); };
