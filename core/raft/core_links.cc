@@ -15,6 +15,9 @@ constexpr uint64_t kAppendsInFlightFactorMax = 16;
 // In minimum timeouts. A leader that hears nothing must step down before its host closes the
 // unresponsive connections. Its followers then learn of it, and do not wait as long again.
 constexpr uint64_t kLeaderTimeoutMax = 25;
+// A leader's own slow link excuses its silence for this long. A request may have waited for that
+// link before, and must still end within the time of promise P8.
+constexpr uint64_t kSilentLeaderTicks = 200;
 // A pause in a follower's answers is a stall from this share of the timeout on.
 constexpr uint64_t kStallsPerTimeout = 4;
 // In minimum timeouts. A connection that pauses for longer is stuck, and copies must not hide that.
@@ -77,13 +80,15 @@ uint64_t Core::election_ticks() const {
   return patience_.ticks(round_trip_to_leader());
 }
 
-// Once the leader's figure is forgotten, only the present links to the other voters count.
+// Once the leader has been silent for long, only the present links to the other voters count.
 TimeoutEstimator::RoundTrip Core::round_trip_to_leader() const {
   const uint64_t estimate = link_to(leader()).round_trip;
   const uint64_t likely = leader_round_trip_.value_or(estimate);
-  if (now_ - election_timer_start_ <= kMemoryTicks) return {likely, estimate};
-  const TimeoutEstimator::RoundTrip others = round_trip_to_quorum();
-  return {std::min(likely, others.likely), std::min(likely, others.longest)};
+  if (now_ - election_timer_start_ <= kSilentLeaderTicks) return {likely, estimate};
+  uint64_t longest = 0;
+  for (const Member& voter : configuration().voters)
+    if (voter != leader()) longest = std::max(longest, link_to(voter).round_trip);
+  return {std::min(likely, round_trip_to_quorum().likely), std::min(likely, longest)};
 }
 
 // Recent round trips may be far too high after a partition. So elections start from the minimum, or
