@@ -51,12 +51,10 @@ Task<std::set<NodeId>> gone_servers(AppendSealer::Parts parts, metadata::FileHan
 
 // Gives the replicas the present addresses of their servers, if the leader tells them soon.
 Task<> renew_addresses(AppendSealer::Parts parts, std::vector<metadata::PlacedShard>& replicas) {
-  Session session(parts.env, parts.calls, waits::kSearch, std::nullopt);
-  const auto map = co_await session.query_for<placement::MapChanges>(metadata::MapQuery{});
-  if (!map) co_return;
-  for (const placement::Node& node : map->value.nodes)
-    for (metadata::PlacedShard& replica : replicas)
-      if (replica.node == node.id && !node.address.empty()) replica.address = node.address;
+  ServerAddresses& addresses = parts.calls.chunk_servers();
+  if (!co_await addresses.renew()) co_return;
+  for (metadata::PlacedShard& replica : replicas)
+    replica.address = addresses.of(replica.node, replica.address, Instant::min());
 }
 
 }  // namespace

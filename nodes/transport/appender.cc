@@ -189,6 +189,7 @@ Task<Result<void>> Appender::find_place(Instant deadline) {
     if (opened) {
       file_ = opened->file;
       place_ = std::make_shared<const metadata::AppendOpened>(std::move(*opened));
+      placed_at_ = parts_.env.now();
       first_failure_.reset();
       pace_.records = pace_.slow_windows = 0;
       co_return Result<void>();
@@ -470,6 +471,11 @@ bool Appender::is_out_of_reach(const metadata::PlacedShard& primary) const {
 
 Task<> Appender::try_once(Attempt& attempt) {
   if (attempt.is_late(parts_.env.now())) co_return;
+  const auto has_moved = [this](const metadata::PlacedShard& replica) {
+    return parts_.calls.chunk_servers().of(replica.node, replica.address, placed_at_) !=
+           replica.address;
+  };
+  if (place_ && std::ranges::any_of(place_->block.shards, has_moved)) place_.reset();
   const Instant counted_until = parts_.env.now() + kRecordLimit;
   auto sealed = closed_ ? closed_->replicas : std::vector<metadata::PlacedShard>();
   const Duration waited = space_waits_;

@@ -135,7 +135,8 @@ class Appender {
   LastUse last_record_{parts_.env};
   std::set<uint64_t> under_way_;
   metadata::FileHandle file_;
-  Place place_;                          // the open block; null until it is looked up
+  Place place_;  // the open block; null until it is looked up
+  Instant placed_at_;
   std::optional<UnsealedBlock> closed_;  // a closed block that must be sealed before the next opens
   uint32_t closed_in_vain_ = 0;          // blocks that closed since a record was last stored
   std::optional<RoomWanted> wanted_;     // space that the last failed block needed, until checked

@@ -36,6 +36,7 @@
 #include "nodes/transport/overload/retry_budget.h"
 #include "nodes/transport/relay/server_paths.h"
 #include "nodes/transport/routes.h"
+#include "nodes/transport/server_addresses.h"
 #include "nodes/transport/world/known_world.h"
 
 namespace dogfs::rpc {
@@ -107,6 +108,7 @@ class MetadataCalls {
   // For calls to one particular metadata server.
   ServerPaths& ways() { return ways_; }
   Routes& routes() { return routes_; }
+  ServerAddresses& chunk_servers() { return chunk_servers_; }
   Env& env() const { return env_; }
   const std::shared_ptr<KnownMembers>& members() const { return members_; }
   const std::shared_ptr<KnownWorld>& world() const { return world_; }
@@ -153,6 +155,7 @@ class MetadataCalls {
   std::map<GroupId, Silence> silences_;
   std::map<GroupId, RetryBudget> budgets_;
   Routes routes_;
+  ServerAddresses chunk_servers_{*this};
   Instant inline_avoided_until_ = Instant::min();
   std::vector<Address> strangers_;  // of the servers, those of another kind
   size_t first_server_ = 0;  // where the next search begins: anywhere, but behind a silent server

@@ -1,6 +1,5 @@
-#include "nodes/client/read/server_addresses.h"
+#include "nodes/transport/server_addresses.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/rpc/waits.h"
@@ -9,28 +8,18 @@
 
 namespace dogfs::nodes {
 
-const std::string& ServerAddresses::of(const KnownExtent& extent,
-                                       const metadata::LocatedShard& shard) const {
-  const placement::Node* server = extent.when <= asked_ ? map_.find(shard.node) : nullptr;
-  return server == nullptr || server->address.empty() ? shard.address : server->address;
+const std::string& ServerAddresses::of(NodeId server, const std::string& named, Instant located) const {
+  const placement::Node* known = located <= asked_ ? map_.find(server) : nullptr;
+  return known == nullptr || known->address.empty() ? named : known->address;
 }
 
-bool ServerAddresses::are_used_by(const metadata::LocatedBlock& used,
-                                  const KnownExtent& extent) const {
-  return std::ranges::all_of(extent.shards, [&](const metadata::LocatedShard& shard) {
-    return std::ranges::any_of(used.shards, [&](const metadata::LocatedShard& other) {
-      return other.node == shard.node && other.address == of(extent, shard);
-    });
-  });
-}
-
-Task<bool> ServerAddresses::renew(MetadataCalls& calls) {
-  const Instant asked = calls.env().now();
-  const uint64_t history = calls.world()->history();
+Task<bool> ServerAddresses::renew() {
+  const Instant asked = calls_.env().now();
+  const uint64_t history = calls_.world()->history();
   const metadata::MapQuery query{.since = history == history_ ? map_.version() : MapVersion()};
-  Session session(calls.env(), calls, waits::kSearch, std::nullopt);
+  Session session(calls_.env(), calls_, waits::kSearch, std::nullopt);
   auto changes = co_await session.query_for<placement::MapChanges>(query);
-  if (!changes || history != calls.world()->history()) co_return false;
+  if (!changes || history != calls_.world()->history()) co_return false;
   if (asked < asked_) co_return true;
   map_.merge(std::move(changes->value));
   history_ = history;

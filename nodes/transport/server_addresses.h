@@ -1,14 +1,15 @@
 #pragma once
-// ServerAddresses: where the reads of one Client find each chunk server. A location names addresses
-// as of its lookup. When a read stalls, the cluster map is fetched, and overrules all older
-// locations. So a move stalls a client once, however many files it has open. One thread.
+// ServerAddresses: where one client finds each chunk server. A location names addresses as of its
+// lookup. When a read or a seal stalls, the cluster map is fetched, and overrules all older
+// locations. So a move stalls a client once, however many files it has open. Owned by
+// MetadataCalls; one thread.
 
 #include <cstdint>
 #include <string>
 
+#include "core/base/time.h"
 #include "core/env/task.h"
 #include "core/placement/cluster_map.h"
-#include "nodes/client/read/file_piece.h"
 
 namespace dogfs::nodes {
 
@@ -16,15 +17,15 @@ class MetadataCalls;
 
 class ServerAddresses {
  public:
-  // The latest known address of the server of one of the extent's shards.
-  const std::string& of(const KnownExtent& extent, const metadata::LocatedShard& shard) const;
-  // Whether `used` has every shard of the extent, on the same server and at its latest address.
-  bool are_used_by(const metadata::LocatedBlock& used, const KnownExtent& extent) const;
+  explicit ServerAddresses(MetadataCalls& calls) : calls_(calls) {}
 
+  // The latest known address of a server that a lookup at the time `located` has named.
+  const std::string& of(NodeId server, const std::string& named, Instant located) const;
   // Fetches the changes of the cluster map. False: no leader has answered.
-  Task<bool> renew(MetadataCalls& calls);
+  Task<bool> renew();
 
  private:
+  MetadataCalls& calls_;
   placement::ClusterMap map_;
   uint64_t history_ = 0;  // of the KnownWorld; versions of the map count only within one history
   Instant asked_ = Instant::min();

@@ -1,5 +1,7 @@
 #include "nodes/client/read/block_readers.h"
 
+#include <algorithm>
+
 namespace dogfs::nodes {
 namespace {
 
@@ -9,10 +11,21 @@ constexpr Duration kReaderKeptFor = 5s;
 
 }  // namespace
 
+bool BlockReaders::has_latest_addresses(const metadata::LocatedBlock& used,
+                                        const KnownExtent& extent) const {
+  return std::ranges::all_of(extent.shards, [&](const metadata::LocatedShard& shard) {
+    const std::string& latest = addresses_.of(shard.node, shard.address, extent.when);
+    return std::ranges::any_of(used.shards, [&](const metadata::LocatedShard& other) {
+      return other.node == shard.node && other.address == latest;
+    });
+  });
+}
+
 Result<std::shared_ptr<BlockReader>> BlockReaders::of(const KnownExtent& extent) {
-  if (addresses_.are_used_by(extent, extent)) return find_or_make(extent);
+  if (has_latest_addresses(extent, extent)) return find_or_make(extent);
   metadata::LocatedBlock moved = extent;
-  for (metadata::LocatedShard& shard : moved.shards) shard.address = addresses_.of(extent, shard);
+  for (metadata::LocatedShard& shard : moved.shards)
+    shard.address = addresses_.of(shard.node, shard.address, extent.when);
   return find_or_make(moved);
 }
 

@@ -8,8 +8,9 @@
 #include <memory>
 #include <utility>
 
-#include "nodes/client/read/server_addresses.h"
+#include "nodes/client/read/file_piece.h"
 #include "nodes/transport/block_reader.h"
+#include "nodes/transport/server_addresses.h"
 
 namespace dogfs::nodes {
 
@@ -21,6 +22,8 @@ class BlockReaders {
   // Returns a reader for exactly these shards, at the latest addresses of their servers. Errors of
   // BlockReader::create().
   Result<std::shared_ptr<BlockReader>> of(const KnownExtent& extent);
+  // Whether `used` has every server of the extent at its latest address.
+  bool has_latest_addresses(const metadata::LocatedBlock& used, const KnownExtent& extent) const;
 
  private:
   using Name = std::pair<BlockId, Generation>;

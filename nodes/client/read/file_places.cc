@@ -283,7 +283,7 @@ Task<> FilePlaces::find_new_addresses(FailedPosition stalled) {
     const auto moved = co_await relocate(std::move(stalled));
     is_untracked = !moved && is_changed_meanwhile(moved.error());
   }
-  if (co_await path_.addresses.renew(session_.calls()) && is_untracked) untracked_ = block;
+  if (co_await session_.calls().chunk_servers().renew() && is_untracked) untracked_ = block;
 }
 
 bool FilePlaces::last_block_is_open() const {

@@ -292,7 +292,7 @@ bool FileReader::has_new_addresses(const Part& part) {
   Walk walk{rest_};
   const auto next = next_part(walk);
   if (!next || !next->extent || next->extent->block != part.extent->block) return false;
-  if (!path_.addresses.are_used_by(part.reader->block(), *next->extent)) return true;
+  if (!path_.readers.has_latest_addresses(part.reader->block(), *next->extent)) return true;
   if (places_->take_refresh_turn(kRefreshWhileStalled))
     path_.in_background(refresh_stalled(places_, spot_of(*next)));
   return false;

@@ -1,7 +1,7 @@
 #pragma once
-// ReadPath: what all reads of one Client share: its batched requests to chunk servers, their
-// addresses, the readers of blocks, the cache, the streams of readahead and the recent locations of
-// names. Owned by the Client; one thread.
+// ReadPath: what all reads of one Client share: its batched requests to chunk servers, the readers
+// of blocks, the cache, the streams of readahead and the recent locations of names. Owned by the
+// Client; one thread.
 
 #include <utility>
 
@@ -13,6 +13,7 @@
 #include "nodes/client/read/readahead.h"
 #include "nodes/client/read/recent_locations.h"
 #include "nodes/transport/append_sealer.h"
+#include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/shard_reads.h"
 
 namespace dogfs::nodes {
@@ -23,7 +24,8 @@ struct ReadPath {
         env(parts.env),
         options(settings),
         shards(env, parts.rpc),
-        readers({env, shards, health, options.read_hedge, options.read_limit}, addresses),
+        readers({env, shards, health, options.read_hedge, options.read_limit},
+                parts.calls.chunk_servers()),
         cache(env, options.cache_bytes, options.cache_repeats, counts),
         readahead(options.read_ahead) {}
 
@@ -46,7 +48,6 @@ struct ReadPath {
   const ClientOptions& options;
   ReadCounts counts;
   ShardReads shards;
-  ServerAddresses addresses;
   BlockReaders readers;
   CellCache cache;
   Readahead readahead;

@@ -97,6 +97,11 @@ Task<Result<void>> settle_late(MisuseFixture& fixture, RawUpload upload, Nursery
 
 Task<> upload_late(Intruder& intruder, MisuseFixture& fixture, RawUpload upload,
                    Nursery& children) {
+  // A real put places its block again if the servers have moved meanwhile.
+  if (nodes::ServerAddresses& latest = fixture.eve.session.calls().chunk_servers();
+      co_await latest.renew())
+    for (metadata::PlacedShard& shard : upload.block.shards)
+      shard.address = latest.of(shard.node, shard.address, Instant::min());
   // A short lease ends before the capability does, and takes the right to upload with it.
   const metadata::RenewLease renewal{.file = upload.upload.file, .epoch = upload.upload.epoch};
   if (co_await fixture.eve.session.execute(renewal))
