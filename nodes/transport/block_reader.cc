@@ -433,7 +433,11 @@ void BlockReader::failed(Progress& progress, const metadata::LocatedShard& shard
   } else if (is_transient(error)) {
     progress.failed.insert(shard.index);
     progress.unreachable = error.message;
-    if (error.is(Code::kUnknown) && link_to(shard).heard < parts_.env.now() - kSilentAfter)
+    // Another read may already have replaced the silent connection.
+    const rpc::LinkEstimate link = link_to(shard);
+    const Instant now = parts_.env.now();
+    if (error.is(Code::kUnknown) &&
+        (link.heard < now - kSilentAfter || link.connected > now - parts_.limit))
       progress.met_silence = true;
     parts_.health.failed(shard.node, parts_.env.now());
   } else {
