@@ -28,10 +28,10 @@
 #include "nodes/client/snapshots/tree_snapshots.h"
 #include "nodes/client/tree_steps.h"
 #include "nodes/transport/clock/clock_calls.h"
-#include "nodes/transport/former_leaders.h"
 #include "nodes/transport/members/lost_log.h"
 #include "nodes/transport/metadata_calls.h"
 #include "nodes/transport/packer.h"
+#include "nodes/transport/relay/former_leaders.h"
 #include "nodes/transport/server_health.h"
 #include "nodes/transport/session.h"
 

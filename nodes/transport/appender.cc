@@ -159,6 +159,11 @@ Task<Result<Appender::Place>> Appender::place(Instant deadline) {
       appender.changed_.notify();
     }
   };
+  const auto has_moved = [this](const metadata::PlacedShard& replica) {
+    return parts_.calls.chunk_servers().of(replica.node, replica.address, placed_at_) !=
+           replica.address;
+  };
+  if (place_ && std::ranges::any_of(place_->block.shards, has_moved)) place_.reset();
   while (looking_) {
     const Duration waited = space_waits_;
     const bool changed = co_await changed_.wait_until(deadline);
@@ -471,11 +476,6 @@ bool Appender::is_out_of_reach(const metadata::PlacedShard& primary) const {
 
 Task<> Appender::try_once(Attempt& attempt) {
   if (attempt.is_late(parts_.env.now())) co_return;
-  const auto has_moved = [this](const metadata::PlacedShard& replica) {
-    return parts_.calls.chunk_servers().of(replica.node, replica.address, placed_at_) !=
-           replica.address;
-  };
-  if (place_ && std::ranges::any_of(place_->block.shards, has_moved)) place_.reset();
   const Instant counted_until = parts_.env.now() + kRecordLimit;
   auto sealed = closed_ ? closed_->replicas : std::vector<metadata::PlacedShard>();
   const Duration waited = space_waits_;

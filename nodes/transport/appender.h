@@ -21,7 +21,7 @@
 #include "core/namespace/api/commands.h"
 #include "core/rpc/message_codec.h"
 #include "nodes/transport/append_sealer.h"
-#include "nodes/transport/last_use.h"
+#include "nodes/transport/clock/last_use.h"
 #include "nodes/transport/links/primary_watch.h"
 #include "nodes/transport/overload/space_wait.h"
 

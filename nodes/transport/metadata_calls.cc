@@ -66,8 +66,7 @@ bool blames_other_group(const Error& error, GroupId asked) {
 
 bool has_session_or_only_reads(rpc::Method method) {
   using enum rpc::Method;
-  return method == kMetadataExecute || method == kMetadataQuery || method == kMetadataStaleQuery ||
-         method == kMetadataExport;
+  return method == kMetadataExecute || method == kMetadataQuery || method == kMetadataStaleQuery;
 }
 
 // Without a session, nothing can tell what has become of the earlier copy.

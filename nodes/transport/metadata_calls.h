@@ -36,8 +36,8 @@
 #include "nodes/transport/overload/retry_budget.h"
 #include "nodes/transport/relay/server_paths.h"
 #include "nodes/transport/routes.h"
-#include "nodes/transport/server_addresses.h"
 #include "nodes/transport/world/known_world.h"
+#include "nodes/transport/world/server_addresses.h"
 
 namespace dogfs::rpc {
 class Client;

@@ -45,6 +45,15 @@ Task<Result<MetadataAnswer>> ask_for_outcome(MetadataCalls& calls,
   co_return answer;
 }
 
+std::unexpected<Error> no_room_error(const MetadataCalls& calls, GroupId group, bool is_routed,
+                                     Duration limit) {
+  Error cause{Code::kUnavailable, {}};
+  if (is_routed) cause = {Code::kUnavailable, {}, ErrorReason::kNoGroupLeader, group.value};
+  return fail(Code::kUnavailable, cause,
+              "no {} answered the earlier requests of this client within {} ms; see: dogfs status",
+              calls.leader_in_words(group), to_ms(limit));
+}
+
 }  // namespace
 
 bool Session::Registered::has_room(const Lane& lane) const {
@@ -203,6 +212,7 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
   if (snapshot_ != 0)
     co_return fail(Code::kDenied, "a snapshot is read-only; restore its files to change them");
   RoutedRequest way(calls_, limit_);
+  const auto is_idle = [this](LastUse use) { return use.is_older_than(calls_.idle_max(), env_); };
   bool has_settled = false;
   for (int expiries = 0;;) {
     if (way.is_from_other_history()) expiries = 0;  // the tries were counted for other groups
@@ -219,15 +229,9 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     Lane& lane = registered->lanes.try_emplace(way.group(), env_).first->second;
     if (!registered->has_room(lane)) {
       if (co_await way.wait(lane.room)) continue;
-      Error cause{Code::kUnavailable, {}};
-      if (route) cause = {Code::kUnavailable, {}, ErrorReason::kNoGroupLeader, way.group().value};
-      co_return fail(Code::kUnavailable, cause,
-                     "no {} answered the earlier requests of this client within {} ms; see: dogfs "
-                     "status",
-                     calls_.leader_in_words(way.group()), to_ms(limit_));
+      co_return no_room_error(calls_, way.group(), route.has_value(), limit_);
     }
-    if (lane.used.is_older_than(calls_.idle_max(), env_) &&
-        registered->opened.is_older_than(calls_.idle_max(), env_)) {
+    if (is_idle(lane.used) && is_idle(registered->opened)) {
       CO_TRY_VOID(co_await try_idle(registered, lane, route, way));
       continue;
     }
@@ -237,10 +241,8 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     auto answer = co_await way.ask(rpc::Method::kMetadataExecute,
                                    request.encode(operation, route, incarnation));
     request.ended(answer);
-    if (!answer && is_transient_refusal(answer.error()) && way.is_from_other_history()) {
-      if (watcher_) watcher_(std::nullopt);
-      continue;
-    }
+    bool begins_anew =
+        !answer && is_transient_refusal(answer.error()) && way.is_from_other_history();
     // A refusal that does not come from the log leaves earlier attempts in doubt. The log can tell.
     if (!answer && may_be_applied(answer.error()) && way.has_time() &&
         !way.is_from_other_history() && !std::exchange(has_settled, true)) {
@@ -248,12 +250,12 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
       const auto outcome = stored && !way.is_from_other_history()
                                ? proto::decode_response(stored->body.text())
                                : fail(answer.error());
-      if (outcome && *outcome) {
-        answer = std::move(stored);
-      } else if (outcome && !outcome->error().is(Code::kUnknown)) {
-        if (watcher_) watcher_(std::nullopt);
-        continue;
-      }
+      if (outcome && *outcome) answer = std::move(stored);
+      begins_anew = outcome && !*outcome && !outcome->error().is(Code::kUnknown);
+    }
+    if (begins_anew) {
+      if (watcher_) watcher_(std::nullopt);
+      continue;
     }
     if (!answer) co_return fail(std::move(answer).error());
     auto decoded = proto::decode_response(answer->body.text());

@@ -22,7 +22,7 @@
 #include "core/env/task.h"
 #include "core/namespace/api/commands.h"
 #include "core/namespace/api/queries.h"
-#include "nodes/transport/last_use.h"
+#include "nodes/transport/clock/last_use.h"
 #include "nodes/transport/request_window.h"
 #include "nodes/transport/sent_request.h"
 

@@ -10,7 +10,7 @@
 
 #include "nodes/client/read/file_piece.h"
 #include "nodes/transport/block_reader.h"
-#include "nodes/transport/server_addresses.h"
+#include "nodes/transport/world/server_addresses.h"
 
 namespace dogfs::nodes {
 

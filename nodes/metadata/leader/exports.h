@@ -2,7 +2,7 @@
 // Exports: frozen states of the namespace that somebody reads part by part. Each part says where
 // the next begins, so a part may be asked for again. A state that nobody asks of for a minute is
 // dropped, and all are when the server ends: then the reader begins again. A state outlasts the
-// server's leadership (nodes/transport/former_leaders.h). Owned by the metadata node.
+// server's leadership (nodes/transport/relay/former_leaders.h). Owned by the metadata node.
 
 #include <cstdint>
 #include <map>

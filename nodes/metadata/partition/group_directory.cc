@@ -5,8 +5,8 @@
 #include "core/rpc/client.h"
 #include "core/rpc/waits.h"
 #include "nodes/metadata/raft/leader_replies.h"
-#include "nodes/transport/former_leaders.h"
 #include "nodes/transport/lost_group.h"
+#include "nodes/transport/relay/former_leaders.h"
 
 namespace dogfs::nodes {
 namespace {

@@ -1,4 +1,4 @@
-#include "nodes/transport/server_addresses.h"
+#include "nodes/transport/world/server_addresses.h"
 
 #include <utility>
 
@@ -8,7 +8,8 @@
 
 namespace dogfs::nodes {
 
-const std::string& ServerAddresses::of(NodeId server, const std::string& named, Instant located) const {
+const std::string& ServerAddresses::of(NodeId server, const std::string& named,
+                                       Instant located) const {
   const placement::Node* known = located <= asked_ ? map_.find(server) : nullptr;
   return known == nullptr || known->address.empty() ? named : known->address;
 }
