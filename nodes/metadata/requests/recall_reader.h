@@ -1,11 +1,14 @@
 #pragma once
 // RecallReader: reads the bytes of small files from chunk servers, for a concatenation that makes
-// them inline (core/namespace/rules/rewriting/README.md). Owned by the RequestService; one thread.
+// them inline (core/namespace/rules/rewriting/README.md). A leader that is cut off from a block's
+// live servers hands its group over. Owned by the RequestService; one thread.
 
 #include <vector>
 
 #include "core/base/error.h"
+#include "core/base/time.h"
 #include "core/env/task.h"
+#include "core/namespace/api/locations.h"
 #include "core/namespace/api/recalled_range.h"
 
 namespace dogfs {
@@ -30,10 +33,13 @@ class RecallReader {
       std::vector<metadata::RecalledRange> ranges);
 
  private:
+  void hand_over_if_cut_off(const metadata::LocatedBlock& block);
+
   Env& env_;
   rpc::Client& rpc_;
   MetadataGroup& group_;
   JointReader& reader_;
+  Instant next_handover_ = Instant::min();
 };
 
 }  // namespace dogfs::nodes
