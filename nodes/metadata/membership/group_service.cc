@@ -146,7 +146,8 @@ Task<Result<rpc::Reply>> GroupService::greet(raft::Member member, proto::JoinGro
 // in any case, and without a leader so is a stranger, who may need this server's vote.
 void GroupService::note_address(const raft::Member& sender,
                                 const proto::JoinGroupRequest& request) {
-  const bool vouched = sender == core().leader() || core().configuration().contains(sender);
+  const bool vouched = sender == core().leader() || core().configuration().contains(sender) ||
+                       peers_.is_leaving(sender);
   if (!vouched && core().leader()) return;
   if (auto address = Address::parse(request.self().address()))
     peers_.note_claim(sender, *std::move(address), vouched);

@@ -59,14 +59,30 @@ Task<> MemberGreetings::run() {
   for (;;) {
     co_await env_.sleep(kGreetEvery);
     if (!raft_.host().started()) continue;
+    const std::set<raft::Member> leaving = leaving_members();
+    raft_.peers().set_leaving(leaving);
     if (has_caught_up()) raft_.peers().trust_directory(core().configuration());
     std::set<Address> elsewhere = std::exchange(hearsay_, {});
     elsewhere.insert(seeds_.begin(), seeds_.end());
     if (core().leader()) elsewhere.clear();
+    for (const raft::Member& member : leaving.contains(core().self())
+                                          ? core().configuration().members()
+                                          : std::vector(leaving.begin(), leaving.end()))
+      elsewhere.insert(raft_.peers().address(member.node));
     auto members = others();
     std::erase_if(members, [&](const raft::Member& member) { return !is_due(member); });
-    if (!members.empty()) co_await greet(std::move(members), std::move(elsewhere));
+    if (!members.empty() || !leaving.empty())
+      co_await greet(std::move(members), std::move(elsewhere));
   }
+}
+
+// A removed server votes in its other groups until they have moved, and may get a new address.
+std::set<raft::Member> MemberGreetings::leaving_members() const {
+  std::set<raft::Member> leaving;
+  for (const RaftHost* host : raft_.groups().hosts())
+    for (const raft::Member& member : host->core().configuration().members())
+      if (host->is_member() && !core().configuration().contains(member)) leaving.insert(member);
+  return leaving;
 }
 
 // The server has applied the leader's first entry, and the entry that admitted the server itself.

@@ -47,6 +47,7 @@ class MemberGreetings {
 
  private:
   const raft::Core& core() const { return raft_.host().core(); }
+  std::set<raft::Member> leaving_members() const;
   bool has_caught_up() const;
   bool is_due(const raft::Member& member) const;
   std::vector<raft::Member> others() const;

@@ -112,7 +112,8 @@ void RaftPeers::trust_directory(const raft::Configuration& configuration) {
     // The member may have moved again, and the directory then never agrees with this claim.
     const bool is_disproved =
         env_.now() >= claim.made + kClaimProvedWithin && !client_.is_connected(claim.address);
-    return is_disproved || !configuration.contains({node, claim.store}) ||
+    return is_disproved ||
+           (!configuration.contains({node, claim.store}) && !is_leaving({node, claim.store})) ||
            std::ranges::count(configuration.members(), node, &raft::Member::node) > 1 ||
            (directory_ && directory_(node) == claim.address.to_string());
   });

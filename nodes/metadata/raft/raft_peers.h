@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -42,6 +43,10 @@ class RaftPeers {
   // the claims that it confirms, those at which nobody answers, and those of members that are being
   // replaced or have left.
   void trust_directory(const raft::Configuration& configuration);
+  // The servers that have left the root group, and still belong to another group of this server.
+  // The cluster map follows their moves no more, so their claims last.
+  void set_leaving(std::set<raft::Member> leaving) { leaving_ = std::move(leaving); }
+  bool is_leaving(const raft::Member& member) const { return leaving_.contains(member); }
   bool trusts_directory() const { return trusts_directory_; }
 
   // Reads the estimates of the links to these members and to all receivers, if that is due.
@@ -100,6 +105,7 @@ class RaftPeers {
   uint64_t measurements_ = 0;
   Duration round_trip_{};
   std::map<NodeId, Claim> claims_;
+  std::set<raft::Member> leaving_;
   std::map<NodeId, std::vector<raft::Message>> unsent_;  // by receiver
   int bundles_ = 0;
   uint64_t frames_sent_ = 0;
