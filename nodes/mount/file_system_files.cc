@@ -138,6 +138,10 @@ Task<MountResult<Opened>> FileSystem::open_inode(Caller caller, InodePointer ino
     if (!retry && begun.when < inode->suspect_until())
       co_return retries_.retry_open(caller.thread, inode->file.file.value);
     const Opened opened = add_handle(caller, inode, mode);
+    // Only the answer to an append in flight tells whether it follows the bytes of another client.
+    const bool is_appending = inode->open->is_committing &&
+                              std::ranges::any_of(inode->open->batches, &WriteBatch::appends);
+    if (is_appending && !co_await writes_.drain(inode)) ++inode->foreign_changes;
     co_await calls_.settle_caches(inode);
     co_return opened;
   }
