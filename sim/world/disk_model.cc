@@ -1,10 +1,16 @@
 #include "sim/world/disk_model.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
 
 namespace dogfs::sim {
+namespace {
+
+constexpr Duration kUsableSyncMax = std::chrono::milliseconds(25);  // a busy hard disk
+
+}  // namespace
 
 DiskModel::DiskModel(Random random, DiskTiming timing)
     : timing_(timing), timing_random_(random.fork("timing")), fault_random_(random.fork("fault")) {
@@ -23,12 +29,16 @@ DiskModel::Death DiskModel::death_of(std::string_view path) const {
 }
 
 bool DiskModel::is_troubled(Instant now) const {
-  constexpr Duration kUsableSyncMax = std::chrono::milliseconds(25);  // a busy hard disk
   const bool fails_at_random =
       (rates_.read_error | rates_.write_error | rates_.sync_error | rates_.metadata_error |
        rates_.misdirected_write | rates_.shortage) != 0;
   return fails_at_random || syncs_to_fail_ + writes_to_misdirect_ > 0 || any_dead() ||
-         timing_.sync * slow_factor_ > kUsableSyncMax || stalled_until_ > now;
+         timing_.sync * slow_factor_ > kUsableSyncMax ||
+         std::max(stalled_until_, slowed_until_) > now;
+}
+
+void DiskModel::note_queued_until(Instant end) {
+  if (timing_.sync * slow_factor_ > kUsableSyncMax) slowed_until_ = std::max(slowed_until_, end);
 }
 
 void DiskModel::stall_until(Instant when) {

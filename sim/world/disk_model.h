@@ -99,6 +99,8 @@ class DiskModel {
 
   // Whether some of its operations would fail, go astray, stall or be slow now.
   bool is_troubled(Instant now) const;
+  // An operation keeps the cost with which it was queued, so a backlog outlasts the slowness.
+  void note_queued_until(Instant end);
 
   // Operations that have happened, over all incarnations.
   uint64_t operations() const { return operations_; }
@@ -154,6 +156,7 @@ class DiskModel {
   std::map<std::string, Death, std::less<>> dead_;
   std::map<std::string, uint32_t, std::less<>> read_errors_;  // still to come, by path
   Instant stalled_until_{};
+  Instant slowed_until_{};
   uint64_t operations_ = 0;
   uint64_t reads_ = 0;
   uint64_t trap_at_ = 0;

@@ -127,6 +127,7 @@ void SimDisk::Queue::begin(Request request) {
   for (const auto& [turn, other] : under_way_)
     if (depends(other, request)) when = std::max(when, turn.first + Duration(1));
   busy = when;
+  if (when != kNever) model.note_queued_until(when);
   request.mark = request.file ? image.sync_mark(request.file) : image.directory_mark();
   under_way_.emplace(Turn(when, begun_++), std::move(request));
   pump_at(when);

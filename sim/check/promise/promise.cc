@@ -38,9 +38,9 @@ class NeedsCheck {
     if (needs_.every_server && !is_all_well()) return {"named_server"};
     if (needs_.writes && !can_write()) return {"servers_for_write"};
     Promise promise = needs_.reads ? promise_of_read() : Promise();
-    promise.needs_repeats = (is_limited_below(kPromisedTimeMin) && !is_all_well()) ||
-                            may_cut_transaction_short() ||
-                            may_be_refused_early(caller, meanwhile) || may_have_lost_locks(caller);
+    promise.needs_repeats =
+        (is_limited_below(kPromisedTimeMin) && !is_all_well()) || may_cut_transaction_short() ||
+        may_be_refused_early(caller, meanwhile) || may_have_lost_locks(caller, meanwhile);
     return promise;
   }
 
@@ -120,7 +120,11 @@ class NeedsCheck {
   }
   // A client does not wait again for a group that has failed it. The group has T to elect a leader.
   bool may_be_refused_early(uint32_t caller, const Conditions& meanwhile) const {
-    return meanwhile.has_several_groups && meanwhile.changes_groups && recent_ != worst_ &&
+    return meanwhile.has_several_groups && meanwhile.changes_groups &&
+           has_just_regained_majority(caller, meanwhile);
+  }
+  bool has_just_regained_majority(uint32_t caller, const Conditions& meanwhile) const {
+    return recent_ != worst_ &&
            NeedsCheck(record_, recent_, recent_, needs_).of(caller, meanwhile).broken_need ==
                "majority";
   }
@@ -148,12 +152,17 @@ class NeedsCheck {
         machines, [this](uint32_t one) { return recent_.of(one).any_of({Hindrance::kMoved}); });
   }
   // A mount that was out of touch gives EIO to the programs whose locks others have taken.
-  bool may_have_lost_locks(uint32_t caller) {
-    const std::vector<uint32_t>& servers = by_role_[Role::kMetadata];
-    const auto is_cut = [&](uint32_t server) { return recent_.is_cut(caller, server); };
+  // It learns of that loss only when the cluster answers again.
+  bool may_have_lost_locks(uint32_t caller, const Conditions& meanwhile) {
+    const auto was_out_of_touch = [&](const Conditions& then) {
+      const auto is_cut = [&](uint32_t server) { return then.is_cut(caller, server); };
+      return then.of(caller).any_of({Hindrance::kPaused}) ||
+             std::ranges::all_of(by_role_[Role::kMetadata], is_cut);
+    };
     return record_.machines()[caller].role == Role::kMount &&
-           (recent_.of(caller).any_of({Hindrance::kPaused}) ||
-            std::ranges::all_of(servers, is_cut));
+           (was_out_of_touch(recent_) ||
+            (has_just_regained_majority(caller, meanwhile) &&
+             was_out_of_touch(record_.worst(record_.range(Instant(), kNever)))));
   }
   // Every failover from such a machine is over, but nobody can ask it.
   bool is_long_gone(uint32_t machine) const {
