@@ -14,7 +14,7 @@ constexpr Duration kReaderKeptFor = 5s;
 bool BlockReaders::has_latest_addresses(const metadata::LocatedBlock& used,
                                         const KnownExtent& extent) const {
   return std::ranges::all_of(extent.shards, [&](const metadata::LocatedShard& shard) {
-    const std::string& latest = addresses_.of(shard.node, shard.address, extent.when);
+    const std::string_view latest = addresses_.of(shard.node, shard.address, extent.when);
     return std::ranges::any_of(used.shards, [&](const metadata::LocatedShard& other) {
       return other.node == shard.node && other.address == latest;
     });

@@ -8,10 +8,9 @@
 
 namespace dogfs::nodes {
 
-const std::string& ServerAddresses::of(NodeId server, const std::string& named,
-                                       Instant located) const {
+std::string_view ServerAddresses::of(NodeId server, std::string_view named, Instant located) const {
   const placement::Node* known = located <= asked_ ? map_.find(server) : nullptr;
-  return known == nullptr || known->address.empty() ? named : known->address;
+  return known == nullptr || known->address.empty() ? named : std::string_view(known->address);
 }
 
 Task<bool> ServerAddresses::renew() {

@@ -5,7 +5,7 @@
 // MetadataCalls; one thread.
 
 #include <cstdint>
-#include <string>
+#include <string_view>
 
 #include "core/base/time.h"
 #include "core/env/task.h"
@@ -20,7 +20,7 @@ class ServerAddresses {
   explicit ServerAddresses(MetadataCalls& calls) : calls_(calls) {}
 
   // The latest known address of a server that a lookup at the time `located` has named.
-  const std::string& of(NodeId server, const std::string& named, Instant located) const;
+  std::string_view of(NodeId server, std::string_view named, Instant located) const;
   // Fetches the changes of the cluster map. False: no leader has answered.
   Task<bool> renew();
 
