@@ -89,7 +89,10 @@ TEST_CASE("a small file whose copies are gone is named, until it is removed") {
   CHECK_EQ(cluster.dogfs({"fsck", "--deep", "--names-only"}).exit_code, 0);
   for (const char* server : {"chunk-1", "chunk-2", "chunk-3"}) {
     cluster.kill(server);
-    fs::remove_all(fs::path(cluster.directory()) / server / "data" / "appends");
+    const fs::path data = fs::path(cluster.directory()) / server / "data";
+    fs::remove_all(data / "appends");
+    // On a slow machine the pack may have been sealed and converted by now.
+    for (const auto& shard : fs::directory_iterator(data / "shards")) fs::remove(shard.path());
   }
   cluster.up();
   CHECK(eventually([&] { return cluster.dogfs({"fsck"}).out.contains("LOST"); }));
