@@ -180,7 +180,7 @@ bool names_device_class([[maybe_unused]] const Kind& op) {
 bool needs_lease_batches(const Operation& operation) {
   if (const auto* grant = std::get_if<GrantDirectoryLease>(&operation)) return grant->is_batch();
   if (const auto* ends = std::get_if<EndDirectoryLeases>(&operation))
-    return !ends->untold.empty() || !ends->trees.empty();
+    return *ends != EndDirectoryLeases{.leases = ends->leases};
   const auto* create = std::get_if<CreateEntry>(&operation);
   return create != nullptr && create->lease_rights != 0;
 }

@@ -53,7 +53,9 @@ Task<metadata::QueryResponse> RequestService::answer_about_leases(rpc::Peer peer
   const Epoch epoch = leases.holder_of(query.token);
   if (epoch && is_evicted(leases.holders().at(epoch).mount, metadata::kRenewalHeldFor))
     group.leases().dismiss(query.token);
-  const bool renews = group.leases().hear(query, parts_.users.version());
+  bool renews = group.leases().hear(query, parts_.users.version());
+  if (!renews && co_await group.leases().await_resumption(query.token))
+    renews = group.leases().hear(query, parts_.users.version());
   if (query.waits) co_await group.leases().await_recall(query.token);
   if (!group.leads(term)) co_return deposed();
   metadata::DirectoryLeaseAnswer out = group.leases().answer_for(query.token);

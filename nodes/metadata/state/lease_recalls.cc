@@ -15,6 +15,7 @@ constexpr Duration kContentionPauseMin = 10s;
 constexpr Duration kContentionPauseMax = 320s;
 constexpr size_t kContendedDirectoriesMax = 16'384;
 constexpr Duration kLeaseEndRetry = 100ms;
+constexpr Duration kSuspendedAfter = 500ms;  // without a confirmation that a writer waits for
 // The rows of a mount that is idle or dead are kept for this long, unless a writer needs them.
 constexpr Duration kIdleHolderKeptFor = 1h;
 // With more leases in a changed tree, the writer waits for one entry that ends all of the holder's.
@@ -151,6 +152,51 @@ bool LeaseRecalls::outwaits_earlier_term() {
              holders_, [](const auto& known) { return known.second.owes_confirmation(); });
 }
 
+void LeaseRecalls::note_suspensions() {
+  std::map<Epoch, Suspension> current;
+  for (const auto& [epoch, row] : index().holders()) {
+    const LogIndex entry = row.suspended_by.value;
+    if (!entry) continue;
+    const auto known = suspensions_.find(epoch);
+    const bool is_known = known != suspensions_.end() && known->second.entry == entry;
+    current[epoch] = is_known ? known->second : Suspension{entry, env_.now()};
+  }
+  suspensions_ = std::move(current);
+}
+
+bool LeaseRecalls::is_suspended(Epoch epoch) {
+  const auto row = index().holders().find(epoch);
+  return row != index().holders().end() &&
+         (row->second.suspended_by.value || holder(epoch).is_suspending);
+}
+
+// A snapshot may have brought a later suspension than this server has noted.
+Instant LeaseRecalls::relies_until(Epoch epoch) {
+  const Instant until = holder(epoch).relies_until;
+  const auto noted = suspensions_.find(epoch);
+  if (noted == suspensions_.end() ||
+      noted->second.entry != index().holders().at(epoch).suspended_by.value)
+    return until;
+  return std::min(until, noted->second.applied + lease_silence(group_));
+}
+
+// The renewals stop before the entry is proposed, and resume only after an entry that follows it.
+void LeaseRecalls::add_suspension(Epoch epoch, bool is_awaited,
+                                  metadata::EndDirectoryLeases& ends) {
+  Holder& known = holder(epoch);
+  if (index().holders().at(epoch).suspended_by.value) {
+    known.is_suspending = false;
+    known.suspension_due = kNever;
+    if (known.may_resume) ends.resumed = epoch;
+    return;
+  }
+  if (!known.is_suspending) known.may_resume = false;
+  known.is_suspending |= is_awaited && known.suspension_due <= env_.now();
+  if (known.is_suspending) ends.suspended = epoch;
+  known.suspension_due =
+      is_awaited ? std::min(known.suspension_due, env_.now() + kSuspendedAfter) : kNever;
+}
+
 // An idle holder loses only the recalled leases. A silent holder loses all, since it may be dead,
 // and each later leader would wait for it again.
 void LeaseRecalls::add_due_ends(Epoch epoch, metadata::EndDirectoryLeases& ends,
@@ -170,10 +216,13 @@ void LeaseRecalls::add_due_ends(Epoch epoch, metadata::EndDirectoryLeases& ends,
   const bool is_crowded = 2 * index().holders().size() > metadata::kLeaseHoldersMax ||
                           2 * index().row_count() > metadata::kLeaseRowsMax;
   const Duration kept_for = is_crowded ? waits::kClaimSilence : kIdleHolderKeptFor;
-  const Instant due = known.relies_until + (awaited.empty() ? kept_for : Duration());
-  next_due = std::min(next_due, due);
+  const Instant due = relies_until(epoch) + (awaited.empty() ? kept_for : Duration());
   known.is_ending |= due <= env_.now();
-  if (known.is_ending) ends.leases.push_back({.holder = epoch, .whole = true});
+  if (known.is_ending)
+    ends.leases.push_back({.holder = epoch, .whole = true});
+  else if (spares_other_leases())
+    add_suspension(epoch, !awaited.empty(), ends);
+  next_due = std::min({next_due, due, known.suspension_due});
 }
 
 metadata::EndDirectoryLeases LeaseRecalls::due_ends(Instant& next_due) {
@@ -238,7 +287,10 @@ bool LeaseRecalls::hear(const metadata::DirectoryLeaseQuery& query, uint64_t rig
   const bool confirms = std::ranges::any_of(known.recalls, [&](const auto& recall) {
     return known.confirmed < recall.second && recall.second <= confirmed;
   });
-  if (confirms) known.confirmed = confirmed;
+  if (confirms) {
+    known.confirmed = confirmed;
+    known.suspension_due = kNever;
+  }
   if (query.pauses && query.term == term_ && query.sequence > known.last_query) {
     known.paused_by = query.sequence;
     known.relies_until = env_.now();
@@ -251,9 +303,24 @@ bool LeaseRecalls::hear(const metadata::DirectoryLeaseQuery& query, uint64_t rig
   if (known.is_ending || query.pauses || query.sequence <= known.paused_by ||
       (known.owes_confirmation() && !confirms))
     return false;
+  if (is_suspended(epoch)) {
+    known.may_resume |= query.term == term_;
+    changed_.notify();
+    return false;
+  }
   known.relies_until = env_.now() + lease_silence(group_);
   known.is_idle = false;
   return true;
+}
+
+Task<bool> LeaseRecalls::await_resumption(uint64_t token) {
+  const Term term = group_.term();
+  const Epoch epoch = index().holder_of(token);
+  if (!is_suspended(epoch) || !holder(epoch).may_resume) co_return false;
+  const Instant deadline = env_.now() + metadata::kRenewalHeldFor;
+  while (group_.leads(term) && is_suspended(epoch))
+    if (!co_await changed_.wait_until(deadline)) co_return false;
+  co_return group_.leads(term);
 }
 
 Task<> LeaseRecalls::await_recall(uint64_t token) {

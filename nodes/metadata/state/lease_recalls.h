@@ -1,8 +1,8 @@
 #pragma once
 // LeaseRecalls: the leader's knowledge of the mounts that hold leases on directories: until when
 // each may rely on its leases, and which leases it must give up
-// (core/namespace/rules/leases/README.md). That knowledge lasts for one term. Owned by the
-// MetadataGroup; one thread.
+// (core/namespace/rules/leases/README.md). That knowledge lasts for one term, but followers also
+// note when a holder was suspended. Owned by the MetadataGroup; one thread.
 
 #include <algorithm>
 #include <cstdint>
@@ -31,7 +31,10 @@ class LeaseRecalls {
   // or at the deadline.
   Task<> recall(std::vector<metadata::RecalledLease> leases, Instant deadline);
 
-  // Whether a writer still waits for the leases of an earlier term to run out. Another leader would
+  // Called on every member, after it has applied an entry that may suspend holders.
+  void note_suspensions();
+
+  // Whether a writer still waits for the leases of an earlier term to run out. Another leader may
   // begin that wait anew, so a hand-over that can wait should.
   bool outwaits_earlier_term();
 
@@ -41,6 +44,8 @@ class LeaseRecalls {
   // Notes a mount's query, and returns whether it renews the leases. `rights_version` changes with
   // the users and their policies.
   bool hear(const metadata::DirectoryLeaseQuery& query, uint64_t rights_version);
+  // True: the mount was suspended, and may be renewed again.
+  Task<bool> await_resumption(uint64_t token);
   // Returns when the mount has a lease to give up, or after kRenewalHeldFor.
   Task<> await_recall(uint64_t token);
   // `renews` is false if the answer has no room for all recalls.
@@ -61,11 +66,18 @@ class LeaseRecalls {
     bool is_ending = false;
     bool is_idle = false;  // it has paused in this term, and was not renewed since
     std::optional<uint64_t> rights_version = {};
+    Instant suspension_due = kNever;  // unless it confirms a recall before
+    bool is_suspending = false;       // an entry that suspends it may be on its way
+    bool may_resume = false;          // it has heard this leader since its suspension
 
     bool owes_confirmation() const {
       return std::ranges::any_of(recalls,
                                  [this](auto& recall) { return recall.second > confirmed; });
     }
+  };
+  struct Suspension {
+    LogIndex entry;
+    Instant applied;  // on this server, and so after the holder's last renewal
   };
   // A directory that a writer needed, and that is therefore not leased for a while.
   struct Contention {
@@ -84,6 +96,9 @@ class LeaseRecalls {
   bool spares_other_leases() const;
   std::optional<std::vector<InodeId>> leases_in_tree(const metadata::RecalledLease& lease) const;
   Task<bool> await_ends(std::vector<metadata::RecalledLease> leases, Instant deadline);
+  bool is_suspended(Epoch epoch);
+  Instant relies_until(Epoch epoch);
+  void add_suspension(Epoch epoch, bool is_awaited, metadata::EndDirectoryLeases& ends);
   void add_due_ends(Epoch epoch, metadata::EndDirectoryLeases& ends, Instant& next_due);
   void note_contention(const metadata::RecalledLease& lease);
   metadata::EndDirectoryLeases due_ends(Instant& next_due);
@@ -95,6 +110,7 @@ class LeaseRecalls {
   LogIndex elected_at_index_;
   uint64_t last_recall_ = 0;
   std::map<Epoch, Holder> holders_;
+  std::map<Epoch, Suspension> suspensions_;
   std::set<metadata::RecalledLease> emptied_trees_;  // their marks are about to be cleared
   std::map<InodeId, Contention> contended_;
   Event changed_{env_};

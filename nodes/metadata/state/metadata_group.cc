@@ -80,9 +80,13 @@ MetadataGroup::MetadataGroup(Env& env, RaftHost& host, MetadataState& state)
       stepped_(env),
       holds_(env, [&host] { return host.stretched(WriteHolds::kLease, round_trips::kGroupCall); }) {
   state_.when_stepped([this] { stepped_.notify(); });
+  state_.when_leases_end([this] { leases_.note_suspensions(); });
 }
 
-MetadataGroup::~MetadataGroup() { state_.when_stepped({}); }
+MetadataGroup::~MetadataGroup() {
+  state_.when_stepped({});
+  state_.when_leases_end({});
+}
 
 Instant MetadataGroup::end_of_patience() {
   const Duration most = host_.stretched(60ms, 1);

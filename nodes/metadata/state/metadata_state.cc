@@ -88,6 +88,8 @@ Result<Buffer> MetadataState::apply(LogIndex index, const Buffer& command) {
   users_.applied(decoded.operation);
   if (machine_.tables().store().user_changes() != user_changes) users_.forget();
   if (stepped_ && std::holds_alternative<metadata::StepGroup>(decoded.operation)) stepped_();
+  if (leases_ended_ && std::holds_alternative<metadata::EndDirectoryLeases>(decoded.operation))
+    leases_ended_();
   if (trust_changed_ && std::holds_alternative<metadata::ChangeTrust>(decoded.operation))
     trust_changed_();
   return Buffer::take(proto::encode_response(response));

@@ -42,6 +42,8 @@ class MetadataState final : public ReplicatedState {
 
   // Likewise for the steps of transactions and splits.
   void when_stepped(std::function<void()> stepped) { stepped_ = std::move(stepped); }
+  // Called after an entry that may have suspended holders of leases.
+  void when_leases_end(std::function<void()> ended) { leases_ended_ = std::move(ended); }
 
   metadata::RowBudget budget() { return {rows_read_->all, rows_per_turn_}; }
   metadata::RowListeners& listeners() { return listeners_; }
@@ -54,6 +56,7 @@ class MetadataState final : public ReplicatedState {
   rights::UserDirectory users_{machine_};
   std::function<void()> trust_changed_;
   std::function<void()> stepped_;
+  std::function<void()> leases_ended_;
   std::optional<metadata::Snapshot> inheritance_;
   metadata::RowListeners listeners_;
   metadata::RowCounts own_rows_read_;

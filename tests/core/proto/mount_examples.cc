@@ -106,6 +106,8 @@ Examples<Operation> mount_operation_examples() {
        GrantDirectoryLease{.more = {InodeId(1), InodeId(2)}, .homes = {InodeId(3)}}},
       {"end_directory_leases.idle", EndDirectoryLeases{.untold = {{Epoch(1), InodeId(2)}},
                                                        .trees = {{Epoch(3), InodeId(4), true}}}},
+      {"end_directory_leases.suspension",
+       EndDirectoryLeases{.suspended = Epoch(1), .resumed = Epoch(2)}},
       {"create_entry.lease_rights", CreateEntry{.lease_rights = kLeaseLists}},
       {"create_entry.lease_token", CreateEntry{.lease_token = 1}},
       {"link_entry.lease_token", LinkEntry{.lease_token = 1}},

@@ -80,11 +80,16 @@ struct EndDirectoryLeases {
   std::vector<RecalledLease> untold = {};
   // Trees in which the holder has no lease any more, so that their changes need no recall.
   std::vector<RecalledLease> trees = {};
+  // No leader renews a suspended holder. So the wait for its leases outlasts elections.
+  Epoch suspended = {};
+  Epoch resumed = {};
 
   void describe(auto& fields) {
     fields(1, "leases", leases, kRecallsMax);
     fields(700, "untold", untold, kRecallsMax);
     fields(701, "trees", trees, kTreeEndsMax);
+    fields(702, "suspended", suspended);
+    fields(703, "resumed", resumed);
   }
   bool operator==(const EndDirectoryLeases&) const = default;
 };

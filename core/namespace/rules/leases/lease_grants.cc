@@ -75,6 +75,15 @@ void end_untold_lease(Tables& tables, const RecalledLease& lease) {
   put_lease_row(tables, lease.holder, lease.directory, row);
 }
 
+void set_suspension(Tables& tables, Epoch holder, LogIndex entry) {
+  const auto& holders = tables.local().directory_leases().holders();
+  const auto found = holders.find(holder);
+  if (found == holders.end()) return;
+  LeaseHolderRow row = found->second;
+  row.suspended_by = {entry};
+  tables.store().write(key::directory_lease(tables.local().slots().group(), holder, {}), pack(row));
+}
+
 // Clears all marks of the tree, since mark_leased_path() stops at the first mark that it finds.
 void unmark_unleased_tree(Tables& tables, const RecalledLease& tree) {
   const DirectoryLeaseIndex& leases = tables.local().directory_leases();
@@ -118,7 +127,9 @@ Response apply(Tables& tables, const EntryContext& entry, const GrantDirectoryLe
   return Done{};
 }
 
-Response apply(Tables& tables, const EntryContext&, const EndDirectoryLeases& operation) {
+Response apply(Tables& tables, const EntryContext& entry, const EndDirectoryLeases& operation) {
+  set_suspension(tables, operation.suspended, entry.index);
+  set_suspension(tables, operation.resumed, {});
   for (const RecalledLease& lease : operation.leases)
     set_leased(tables, lease.holder, lease.whole ? InodeId() : lease.directory, false);
   for (const RecalledLease& lease : operation.untold) end_untold_lease(tables, lease);

@@ -15,12 +15,16 @@
 
 namespace dogfs::metadata {
 
-// The members are those of GrantDirectoryLease.
+// The first members are those of GrantDirectoryLease.
 struct LeaseHolderRow {
   uint64_t token = 0;
   uint64_t mount = 0;
   bool is_user = false;
-  auto fields(this auto& self) { return std::tie(self.token, self.mount, self.is_user); }
+  Appended<LogIndex> suspended_by = {};  // 0: leaders may renew the holder
+
+  auto fields(this auto& self) {
+    return std::tie(self.token, self.mount, self.is_user, self.suspended_by);
+  }
 };
 
 struct DirectoryLeaseRow {

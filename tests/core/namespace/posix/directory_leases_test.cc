@@ -162,6 +162,27 @@ TEST_CASE("a lease that ends untold blocks no writer, and is not granted until i
   CHECK(take_lease(fs, fs.top));
 }
 
+TEST_CASE("a suspended holder keeps its leases, and each suspension names its own entry") {
+  LeasedFixture fs;
+  const Epoch holder = lease_rows_of(fs, fs.top).holder_of(kHolderToken);
+  const auto suspended_by = [&] {
+    return lease_rows_of(fs, fs.top).holders().at(holder).suspended_by.value;
+  };
+  const Epoch unknown(holder.value + 1000);
+  REQUIRE(fs.lead(kRootGroup, EndDirectoryLeases{.suspended = holder, .resumed = unknown}));
+  const LogIndex first = suspended_by();
+  CHECK(first > LogIndex(holder.value));
+  CHECK_FALSE(lease_rows_of(fs, fs.top).holders().contains(unknown));
+  REQUIRE(take_lease(fs, fs.top));
+  fs.restart();
+  CHECK(suspended_by() == first);
+  CHECK(holds_lease(fs, fs.top));
+  REQUIRE(fs.lead(kRootGroup, EndDirectoryLeases{.resumed = holder}));
+  CHECK(suspended_by() == LogIndex());
+  REQUIRE(fs.lead(kRootGroup, EndDirectoryLeases{.suspended = holder}));
+  CHECK(suspended_by() > first);
+}
+
 TEST_CASE("a tree stops recalling only when no lease is left in it, and again with a new lease") {
   LeasedFixture fs;
   const InodeId tree = fs.make_own("/top/tree", fs.top);
