@@ -22,6 +22,8 @@ constexpr int64_t kRemovedPerCommitOfRest = 256;
 constexpr Duration kLeastDeletionRest = 1ms;
 constexpr Duration kRestAfterGarbageBudget = 10ms;
 constexpr Duration kLeastReservation = 20s;
+// The simulator lets the commit of a move race with the order to delete its reserved block.
+constexpr std::string_view kReservationsEndEarly = "the reservations of blocks end early";
 constexpr Duration kShortGrace = 5s;  // when disks are full
 constexpr Duration kGraceWhileWritersWait = 1s;
 // Readers of a converted pack ask for its new shards, and an import adopts those.
@@ -205,11 +207,12 @@ int64_t Deletion::free_percent(NodeId node) const {
 
 // A name in a queue may be ordered already. A reserved block may be in use by now, or garbage of
 // another kind.
-std::map<metadata::FormerName, Deletion::Waiting> Deletion::take_due() {
+std::map<metadata::FormerName, Deletion::Waiting> Deletion::take_due(bool ends_reservations) {
   std::map<metadata::FormerName, Waiting> due;
   auto budget = group_.budget();
   for (auto& [queue, batches] : queues_) {
-    const Instant latest = env_.now() - grace_in(queue);
+    const bool ends_early = ends_reservations && queue.second == Grace::kReservation;
+    const Instant latest = ends_early ? kNever : env_.now() - grace_in(queue);
     for (; !batches.empty() && batches.begin()->first <= latest; budget.spend()) {
       if (!budget.left() || due.size() == kOrdersPerEntry) {
         has_more_ = true;
@@ -230,12 +233,14 @@ std::map<metadata::FormerName, Deletion::Waiting> Deletion::take_due() {
 }
 
 Task<> Deletion::order_what_is_due() {
-  const auto due = take_due();
+  const bool ends_reservations = env_.buggify(kReservationsEndEarly);
+  const auto due = take_due(ends_reservations);
   std::erase_if(queues_, [](const auto& queue) { return queue.second.empty(); });
   if (due.empty()) co_return;
   metadata::OrderDeletion order;
   for (const auto& [name, waiting] : due)
     name.generation ? order.former.push_back(name) : order.blocks.push_back(name.block);
+  if (ends_reservations) co_await env_.sleep(kHoldUpStep);
   while (env_.buggify(kLeaderHeldUp)) co_await env_.sleep(kHoldUpStep);
   (void)co_await propose(std::move(order), due.size());
   // The entry may have failed, or passed over a block.

@@ -88,7 +88,7 @@ class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower 
   Instant known_since(const Waiting& waiting) const;
   Duration grace_in(const QueueName& queue) const;
   int64_t free_percent(NodeId node) const;
-  std::map<metadata::FormerName, Waiting> take_due();
+  std::map<metadata::FormerName, Waiting> take_due(bool ends_reservations);
   Task<> order_what_is_due();
   std::optional<metadata::AckDeleted> shards_of_gone_server() const;
   std::optional<metadata::AckDeleted> shards_that_hold_up();
