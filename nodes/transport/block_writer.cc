@@ -7,6 +7,7 @@
 #include "core/env/compute.h"
 #include "core/env/nursery.h"
 #include "nodes/transport/links/link_rules.h"
+#include "nodes/transport/server_health.h"
 #include "nodes/transport/server_name.h"
 
 namespace dogfs::nodes {
@@ -297,6 +298,7 @@ Task<Result<metadata::CommittedBlock>> BlockWriter::settle() {
     co_await move_late(std::move(late));
   }
   report_late_shards();
+  note_hold_ups();
   for (const auto& sender : senders_)
     sender->give_up_laggard({Code::kUnavailable, "it was not durable when enough others were"});
   co_return committed();
@@ -310,6 +312,19 @@ void BlockWriter::report_late_shards() {
         sender->durable_at() > half + (half - ended_at_) + kReportedMargin &&
         !waited_for_link(*sender))
       sender->report_late();
+}
+
+// A slow disk may finish each block just within `lag`. Servers that share a full link end closer
+// together than this.
+void BlockWriter::note_hold_ups() {
+  const Instant enough = durable_at(needed());
+  if (enough == kNever) return;
+  for (const auto& sender : senders_) {
+    if (sender->state() != ShardSender::State::kDurable) continue;
+    const Duration wait = sender->durable_at() - enough;
+    if (wait > waits::kSpareServer + 2 * (enough - begun_))
+      health_.held_up(sender->server(), wait, lag_, env_.now());
+  }
 }
 
 std::vector<NodeId> BlockWriter::failed_servers() const {

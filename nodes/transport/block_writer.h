@@ -131,6 +131,7 @@ class BlockWriter {
   Instant waited_for_until() const;
   Instant stand_in_due() const;
   void report_late_shards();
+  void note_hold_ups();
   Result<void> check_enough() const;
   size_t count(ShardSender::State state) const;
   size_t needed() const;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -28,6 +29,14 @@ class ServerHealth {
   }
   // A block was settled without it, because it held the others up.
   void lagged(NodeId server, Instant now) { laggards_[server] = now; }
+  // A block has waited for this server alone. Waits that follow each other count together, and
+  // make it a laggard when they reach `lag`.
+  void held_up(NodeId server, Duration wait, Duration lag, Instant now) {
+    auto& [total, last] = hold_ups_[server];
+    total = wait + (now - wait < last + kMemory ? total : Duration());
+    last = now;
+    if (total >= lag) lagged(server, now);
+  }
   // A read took longer than hedge_after(): for reads only it is as if it had failed.
   void was_slow(NodeId server, Instant now) { slow_[server] = now; }
   // It did not answer as the primary of an append block, or its replica held such a block up.
@@ -102,6 +111,7 @@ class ServerHealth {
   std::map<NodeId, Instant> failures_;  // the last one of each
   std::map<NodeId, Instant> slow_;
   std::map<NodeId, Instant> laggards_;
+  std::map<NodeId, std::pair<Duration, Instant>> hold_ups_;
   std::map<NodeId, Instant> stalls_;
   std::map<NodeId, Instant> missed_;
   std::map<NodeId, Instant> probed_;
