@@ -168,6 +168,7 @@ Task<MountResult<>> ClusterCalls::take(InodePointer inode, metadata::InodeFound&
     parts_.inodes.note_foreign_change(*inode);
   }
   if (parts_.inodes.accept(*inode, found.status, asked)) inode->has_unknown_end = lacks_end;
+  if (inode->has_unknown_end) inode->stand_in_length = inode->status->length;
   if (lacks_end) inode->fresh_until = {};
   parts_.inodes.accept(*inode, found.layout, asked);
   if (!found.target.empty()) inode->target = found.target;
@@ -442,11 +443,13 @@ Task<> ClusterCalls::settle_caches(InodePointer inode) {
   const NodeNumber node = parts_.inodes.number_of(*inode);
   // The mount's uncommitted appends follow the bytes that others have added.
   const uint64_t length = inode->status ? WriteBack::shown_status(*inode).length : 0;
+  const bool knows_end = !inode->has_unknown_end;
   co_await parts_.kernel.invalidate(node, 0);
   // Extend only after the invalidation, or the zeros past the old end would become file bytes.
   if (length > 0 && !inode->is_directory() && inode->status->type == metadata::FileType::kRegular)
     if (const uint64_t shown = WriteBack::shown_status(*inode).length; shown > 0)
       co_await parts_.kernel.extend(node, std::min(length, shown));
+  if (knows_end && !inode->has_unknown_end) inode->stand_in_length = 0;
   inode->invalidated_changes = std::max(inode->invalidated_changes, seen);
 }
 

@@ -248,10 +248,16 @@ Task<ErrnoResult<std::vector<Buffer>>> FileSystem::read(HandleNumber handle, uin
   if (is_direct(file->mode) && !parts_.inodes.is_fresh(*file->inode))
     CO_TRY_VOID(co_await calls_.inspect(file->inode));
   if (offset >= limits::kFileBytesMax || length == 0) co_return std::vector<Buffer>();
+  const uint64_t stand_in = is_direct(file->mode) ? 0 : file->inode->stand_in_length_in_kernel();
   auto bytes = co_await reads_.read(file->inode, {offset, length});
   if (!bytes) co_return refuse(bytes.error() == EACCES ? EACCES : EIO);
   CO_TRY_VOID(readable(handle));
-  for (const Buffer& piece : *bytes) parts_.counts.read_bytes += piece.size();
+  uint64_t end = offset;
+  for (const Buffer& piece : *bytes) end += piece.size();
+  // The file's end may have come within reach, but the kernel would stop at the length that it has.
+  if (offset < stand_in && stand_in <= end && stand_in < std::max(end, file->inode->status->length))
+    co_return refuse(EIO);
+  parts_.counts.read_bytes += end - offset;
   co_return bytes;
 }
 

@@ -48,6 +48,7 @@ struct Inode {
   metadata::Opening ticket = {};  // proves to the cluster that a user has opened the file
   bool removed = false;
   bool has_unknown_end = false;  // its open append block is out of reach; see ClusterCalls::take()
+  uint64_t stand_in_length = 0;  // shown for that end; 0 once the kernel has the true length
 
   std::optional<metadata::InodeStatus> status = {};
   bool may_be_lost = false;  // the status is from before a recovery or an import
@@ -86,6 +87,9 @@ struct Inode {
   // The beliefs about the kernel. Compare with these, since a new generation ends each of them.
   uint64_t generations_lived() const { return generation->number() - first_generation; }
   uint64_t outdatings() const { return foreign_changes + generations_lived(); }
+  uint64_t stand_in_length_in_kernel() const {
+    return has_unknown_end || invalidated_changes < outdatings() ? stand_in_length : 0;
+  }
   uint64_t lock_uses() const { return foreign_lock_uses + generations_lived(); }
   // Until this time the kernel may open the file with a stale name, mode or length.
   Instant suspect_until() const;

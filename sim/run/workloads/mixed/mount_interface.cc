@@ -89,17 +89,13 @@ class MountInterface final : public Interface {
       CO_TRY_VOID(co_await change(workspace, file, step));
       co_return co_await kernel_.sync(file);
     }
-    // One byte behind the last record says that the file's open block was out of reach.
-    const auto has_unknown_end = [&](uint64_t length) {
-      return length % workspace.journal.record_bytes == 1;
-    };
     if (step.action == Action::kRead) {
       CO_TRY(bytes, co_await kernel_.read(file, 0, kWholeFileBytes));
-      if (has_unknown_end(bytes.size())) co_return std::unexpected(EIO);
       step.records = workspace.decode(bytes);
     } else {
       CO_TRY(stat, co_await kernel_.stat(file.node));
-      if (has_unknown_end(stat.length)) co_return std::unexpected(EIO);
+      // One byte behind the last record says that the file's open block was out of reach.
+      if (stat.length % workspace.journal.record_bytes == 1) co_return std::unexpected(EIO);
       step.count = stat.length / workspace.journal.record_bytes;
       step.modified = stat.modified;
     }
