@@ -96,7 +96,9 @@ Task<> late_token(Intruder& intruder) {
   if (!token || !report) co_return;
   const auto row = report->state.tokens.find(trust::token_digest(token->secret));
   if (row == report->state.tokens.end()) co_return;
-  co_await intruder.env().sleep(1100ms);
+  // Where a wall clock has jumped, the cluster's time follows a monotonic clock, which may be slow.
+  const auto drift_ppm = static_cast<int64_t>(intruder.scene().cluster.shape().metadata_drift_ppm);
+  co_await intruder.env().sleep(Duration(1100ms) * 1'000'000 / (1'000'000 - drift_ppm));
   const WallTime end = row->second.expires;
   if (std::ranges::all_of(intruder.scene().cluster.metadata(), &Host::up) && is_late(intruder, end))
     (void)co_await intruder.record_attempt({.kind = "late_token", .act = "enrolment"},
