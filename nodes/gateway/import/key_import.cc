@@ -292,12 +292,10 @@ class KeyComparison {
   }
 
   // An unfinished file gets its default retention without an event when a newer version ends it.
-  // A null version that was read without its id may have got the labels of the first newer version.
   bool may_have_new_labels(const metadata::ObjectVersion& copy) const {
     if (run_.request.listings_only && !run_.follows()) return false;
     return !changed_ || !run_.with_versions || changed_->contains(copy.version) ||
            run_.listed_ids.contains(copy.version) ||
-           (copy.latest && copy.version == metadata::kNullVersion) ||
            (copy.latest && run_.bucket->has_lock() && copy.etag.contains('-'));
   }
 

@@ -190,7 +190,7 @@ Task<Result<S3Answer>> RemoteBucket::read(s3::ListedObject object, http::ByteRan
                                   .is_patient = range.offset > 0});
 }
 
-Task<Result<std::vector<s3::Tag>>> RemoteBucket::tags(s3::ListedObject object) {
+Task<Result<RemoteBucket::VersionTags>> RemoteBucket::tags(s3::ListedObject object) {
   S3Request get = request_for_version(object);
   get.query.emplace_back("tagging", "");
   const auto check = [](const S3Answer& answer) {
@@ -198,7 +198,8 @@ Task<Result<std::vector<s3::Tag>>> RemoteBucket::tags(s3::ListedObject object) {
   };
   CO_TRY(answer, co_await client_.ask({std::move(get), check}));
   auto tags = s3::read_tags(answer.body, kObjectTagsMax);
-  if (tags) co_return *std::move(tags);
+  if (tags)
+    co_return VersionTags{*std::move(tags), std::string(answer.headers.get("x-amz-version-id"))};
   co_return fail(Code::kInvalid, "its tags are refused: {}", metadata::shown(tags.error().message));
 }
 

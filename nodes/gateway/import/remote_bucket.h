@@ -41,7 +41,11 @@ class RemoteBucket {
   // The headers of a listed version, and at least one byte of the range, unless the version is
   // empty.
   Task<Result<S3Answer>> read(s3::ListedObject object, http::ByteRange range);
-  Task<Result<std::vector<s3::Tag>>> tags(s3::ListedObject object);
+  struct VersionTags {
+    std::vector<s3::Tag> tags;
+    std::string version;  // as the answer names it; may be empty
+  };
+  Task<Result<VersionTags>> tags(s3::ListedObject object);
   Task<Result<http::Headers>> headers(s3::ListedObject object);
   // The checksum that the uploader gave. `first` has the headers of the read at offset 0.
   Task<Result<std::optional<Checksum>>> checksum(s3::ListedObject object, http::Headers first);

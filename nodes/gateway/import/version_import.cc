@@ -109,14 +109,25 @@ Result<void> add_remote_locks(ImportRun& run, const http::Headers& headers, Labe
   return {};
 }
 
+// A follower that knows of no versions asks without an id. If the primary has made its first
+// version meanwhile, the answer is about that version, and not about the listed object.
+Result<void> check_answered_version(const ImportRun& run, std::string_view version) {
+  if (!run.follows() || run.with_versions || run.request.latest_only || version.empty() ||
+      version == metadata::kNullVersion)
+    return {};
+  return fail(Code::kUnavailable, "the primary has begun to keep versions");
+}
+
 // A store hides the count of tags from a key that may not read them. With `had_tags` they are
 // therefore read in any case, which fails for such a key.
 Task<Result<Labels>> read_remote_labels(ImportRun& run, s3::ListedObject there,
                                         http::Headers headers, bool had_tags) {
+  CO_TRY_VOID(check_answered_version(run, headers.get("x-amz-version-id")));
   CO_TRY(labels, from_s3(labels_of(headers)));
   if (had_tags || headers.has("x-amz-tagging-count")) {
-    CO_TRY(tags, co_await run.remote.tags(run.as_listed(there)));
-    for (const s3::Tag& tag : tags) set_label(labels, LabelKind::kTag, tag.name, tag.value);
+    CO_TRY(read, co_await run.remote.tags(run.as_listed(there)));
+    CO_TRY_VOID(check_answered_version(run, read.version));
+    for (const s3::Tag& tag : read.tags) set_label(labels, LabelKind::kTag, tag.name, tag.value);
   }
   CO_TRY_VOID(add_remote_locks(run, headers, labels));
   co_return labels;
