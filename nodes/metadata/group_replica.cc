@@ -337,7 +337,16 @@ Task<Result<std::string>> GroupReplica::move(proto::MoveGroupRequest request) {
   for (const proto::GroupMember& voter : request.voters())
     wanted.voters.push_back({NodeId(voter.node()), StoreId(voter.store())});
   std::ranges::sort(wanted.voters);
-  const raft::Configuration& now = group.host().core().configuration();
+  // A server that has left the root group learns of no new servers and addresses. The move is
+  // ordered again, and a member that stays then leads it.
+  const raft::Core& core = group.host().core();
+  if (!shared_.root.host().core().leader() && std::ranges::count(wanted.voters, core.self()) == 0) {
+    const auto heir = std::ranges::find_if(wanted.voters, [&](const raft::Member& voter) {
+      return core.configuration().is_voter(voter) && core.is_heard(voter);
+    });
+    if (heir != wanted.voters.end()) co_await hand_over(heir->node);
+  }
+  const raft::Configuration& now = core.configuration();
   if (wanted.voters == raft::membership_of(now).voters) co_return std::string();
   // A move may replace an unfinished move. Even then no voter leaves before a new member votes.
   for (const raft::Member& voter : wanted.voters)
