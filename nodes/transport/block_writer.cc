@@ -357,7 +357,8 @@ Instant BlockWriter::waited_for_until() const {
   return enough + longest;
 }
 
-// Servers that were late a moment ago get no margin.
+// Servers that were late a moment ago get no margin. On a narrow link, silence tells sooner than
+// the time that the others took.
 Instant BlockWriter::late_at() const {
   const Instant half = durable_at(std::min(needed(), half_of(senders_.size())));
   if (half == kNever) return kNever;
@@ -365,7 +366,11 @@ Instant BlockWriter::late_at() const {
     return sender->state() == ShardSender::State::kSending && sender->patience() >= lag_;
   });
   const Duration margin = trusted ? kLateMargin : Duration(0);
-  return std::min(half + 2 * (half - ended_at_) + margin, waited_for_until());
+  Instant silent = half;
+  for (const auto& sender : senders_)
+    if (sender->state() == ShardSender::State::kSending)
+      silent = std::max(silent, silent_since(*sender));
+  return std::min({half + 2 * (half - ended_at_) + margin, silent + lag_, waited_for_until()});
 }
 
 size_t BlockWriter::count(ShardSender::State state) const {
