@@ -44,6 +44,8 @@ bool makes_crawl(const Fault& fault, Host& host) {
     return (fault.peer.empty() || fault.peer.starts_with("meta")) &&
            fault.amount * (fault.direction == Direction::kBoth ? 2 : 1) >= kCrawlingRoundTripMs;
   if (fault.kind == FaultKind::kSlowProcessor) return fault.amount >= kCrawlingProcessorFactor;
+  // A leader gives way when a request needs chunk servers that it cannot reach.
+  if (fault.kind == FaultKind::kPartition) return fault.peer.starts_with("chunk");
   return fault.kind == FaultKind::kDiskStall;
 }
 
