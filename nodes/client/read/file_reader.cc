@@ -285,10 +285,11 @@ Task<> FileReader::fetch(Part& part) {
 
 // For a part that gets no bytes. The leader is asked in the background, since it may be away, too.
 bool FileReader::has_new_addresses(const Part& part) {
-  // Compaction may have moved the bytes to another block.
+  // Compaction may have moved the bytes to another block, and a conversion to another generation.
   const auto piece = places_->known_piece(part.piece->plain.offset);
   const auto own = piece ? places_->known_extent(*piece, part.stored.offset) : nullptr;
-  if (own && own->block != part.extent->block) return true;
+  if (own && (own->block != part.extent->block || own->generation != part.extent->generation))
+    return true;
   Walk walk{rest_};
   const auto next = next_part(walk);
   if (!next || !next->extent || next->extent->block != part.extent->block) return false;
