@@ -207,11 +207,11 @@ int64_t Deletion::free_percent(NodeId node) const {
 
 // A name in a queue may be ordered already. A reserved block may be in use by now, or garbage of
 // another kind.
-std::map<metadata::FormerName, Deletion::Waiting> Deletion::take_due(bool ends_reservations) {
+std::map<metadata::FormerName, Deletion::Waiting> Deletion::take_due() {
   std::map<metadata::FormerName, Waiting> due;
   auto budget = group_.budget();
   for (auto& [queue, batches] : queues_) {
-    const bool ends_early = ends_reservations && queue.second == Grace::kReservation;
+    const bool ends_early = ends_reservation_early_ && queue.second == Grace::kReservation;
     const Instant latest = ends_early ? kNever : env_.now() - grace_in(queue);
     for (; !batches.empty() && batches.begin()->first <= latest; budget.spend()) {
       if (!budget.left() || due.size() == kOrdersPerEntry) {
@@ -233,14 +233,16 @@ std::map<metadata::FormerName, Deletion::Waiting> Deletion::take_due(bool ends_r
 }
 
 Task<> Deletion::order_what_is_due() {
-  const bool ends_reservations = env_.buggify(kReservationsEndEarly);
-  const auto due = take_due(ends_reservations);
+  ends_reservation_early_ |= env_.buggify(kReservationsEndEarly);
+  const auto due = take_due();
   std::erase_if(queues_, [](const auto& queue) { return queue.second.empty(); });
   if (due.empty()) co_return;
   metadata::OrderDeletion order;
   for (const auto& [name, waiting] : due)
     name.generation ? order.former.push_back(name) : order.blocks.push_back(name.block);
-  if (ends_reservations) co_await env_.sleep(kHoldUpStep);
+  const auto is_reserved = [](const auto& one) { return one.second.grace == Grace::kReservation; };
+  if (std::ranges::any_of(due, is_reserved) && std::exchange(ends_reservation_early_, false))
+    co_await env_.sleep(kHoldUpStep);
   while (env_.buggify(kLeaderHeldUp)) co_await env_.sleep(kHoldUpStep);
   (void)co_await propose(std::move(order), due.size());
   // The entry may have failed, or passed over a block.

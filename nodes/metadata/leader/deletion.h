@@ -88,7 +88,7 @@ class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower 
   Instant known_since(const Waiting& waiting) const;
   Duration grace_in(const QueueName& queue) const;
   int64_t free_percent(NodeId node) const;
-  std::map<metadata::FormerName, Waiting> take_due(bool ends_reservations);
+  std::map<metadata::FormerName, Waiting> take_due();
   Task<> order_what_is_due();
   std::optional<metadata::AckDeleted> shards_of_gone_server() const;
   std::optional<metadata::AckDeleted> shards_that_hold_up();
@@ -97,7 +97,8 @@ class Deletion final : public LeaderLoopWith<DeletionTerm>, private RowFollower 
   // Both of the turn under way.
   Duration rest_owed_{};
   bool has_more_ = false;
-  bool clients_wrote_ = false;  // since the last turn ended
+  bool ends_reservation_early_ = false;  // only in the simulator
+  bool clients_wrote_ = false;           // since the last turn ended
   Duration pause_{};
 };
 
