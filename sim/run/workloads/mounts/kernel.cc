@@ -368,7 +368,15 @@ SystemCall<> Kernel::rename_locked(Node from, std::string name, Node to, std::st
 
 SystemCall<std::map<std::string, mount::Stat>> Kernel::list(Node directory, size_t requests,
                                                             uint64_t seeks_to) {
-  CO_TRY(handle, co_await files_.open_directory(directory->number));
+  // Like opendir("."), which Linux repeats once after ESTALE.
+  const Call call = begin_call(0, {mount::ThreadCall::kOther});
+  auto opened = co_await files_.open_directory(directory->number);
+  for (bool is_retry = false; !opened; is_retry = true) {
+    const int error = files_.end_call(call.caller.thread, directory->number, opened.error());
+    if (error != ESTALE || is_retry) co_return std::unexpected(error);
+    opened = co_await files_.open_directory(directory->number);
+  }
+  const mount::HandleNumber handle = *opened;
   std::map<std::string, mount::Stat> listed;
   mount::ErrnoResult<> outcome;
   uint64_t offset = 0;
