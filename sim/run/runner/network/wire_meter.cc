@@ -1,5 +1,6 @@
 #include "sim/run/runner/network/wire_meter.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/world/fabric.h"
@@ -34,15 +35,20 @@ uint64_t WireMeter::follow_starved_bytes() {
   uint64_t bytes = 0;
   for (const auto& peer : host_.world().hosts()) {
     const PathTraffic in = host_.world().fabric().traffic(*peer, host_);
-    Sender& sender =
-        senders_.try_emplace(peer->id(), Sender{in.bytes_sent, in.starved_segments, 0, now})
-            .first->second;
+    const PathTraffic out = host_.world().fabric().traffic(host_, *peer);
+    const Sender first{in.bytes_sent, in.starved_segments, 0, now, false, out};
+    Sender& sender = senders_.try_emplace(peer->id(), first).first->second;
     if (in.bytes_arrived > sender.arrived || in.bytes_arrived == in.bytes_sent) sender.moved = now;
     sender.arrived = in.bytes_arrived;
     sender.starved |= now - sender.moved >= kStarvedAfter;
     // One connection may starve while another from the same host moves.
     sender.starved |= in.starved_segments > sender.starved_before;
     if (sender.starved) bytes += in.bytes_sent - sender.sent_before;
+    // Of an upload, only those bytes are excused that stayed in the starved connection's socket.
+    const PathTraffic& before = sender.to_it_before;
+    const uint64_t sent = out.bytes_sent - before.bytes_sent;
+    if (out.starved_segments > before.starved_segments)
+      bytes += sent - std::min(sent, out.bytes_arrived - before.bytes_arrived);
   }
   return bytes;
 }

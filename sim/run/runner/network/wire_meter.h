@@ -9,6 +9,7 @@
 #include "core/base/time.h"
 #include "sim/check/wire.h"
 #include "sim/world/host.h"
+#include "sim/world/path.h"
 
 namespace dogfs::sim {
 
@@ -28,6 +29,7 @@ class WireMeter {
     uint64_t sent_before = 0, starved_before = 0, arrived = 0;
     Instant moved;  // when its bytes last arrived, or none were in flight
     bool starved = false;
+    PathTraffic to_it_before;
   };
   Totals totals() const;
   uint64_t follow_starved_bytes();
