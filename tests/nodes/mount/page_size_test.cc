@@ -40,7 +40,7 @@ bool waits_for_open_block(uint32_t page_bytes) {
       CHECK(cluster.metadata.apply(
           metadata::SetNodeState{replica.node, placement::NodeState::kDead, {}}));
 
-  bool has_read = false;
+  bool has_waited = false;
   const auto mount_and_read = [&](Env& env, Client& client) -> Task<> {
     sim::posix::Kernel kernel(env, client, {.timeout = 300s, .page_bytes = page_bytes});
     CHECK(co_await kernel.serve([&]() -> Task<> {
@@ -48,13 +48,19 @@ bool waits_for_open_block(uint32_t page_bytes) {
       log.opened.direct = true;  // the read reaches the mount as one request
       Nursery children(env);
       children.spawn(boot_after_a_minute(env, cluster));
-      has_read = co_await kernel.read(log, 0, 16 * limits::kKiB) == sealed + "record";
+      const Instant began = env.now();
+      // Linux would cut the bytes at the length from the outage, so this read fails in any case.
+      CHECK_FALSE((co_await kernel.read(log, 0, 16 * limits::kKiB)).has_value());
+      has_waited = env.now() - began >= 60s;
       co_await children.join();
+      co_await env.sleep(3s);
+      log.opened.direct = false;
+      CHECK((co_await kernel.read(log, 0, 16 * limits::kKiB) == sealed + "record"));
       CHECK(co_await kernel.close(log));
     }));
   };
   REQUIRE(cluster.run(mount_and_read, 600s));
-  return has_read;
+  return has_waited;
 }
 
 TEST_CASE("the read of one large page waits for an open block, and readahead does not") {
