@@ -337,8 +337,8 @@ Task<Result<std::string>> GroupReplica::move(proto::MoveGroupRequest request) {
   for (const proto::GroupMember& voter : request.voters())
     wanted.voters.push_back({NodeId(voter.node()), StoreId(voter.store())});
   std::ranges::sort(wanted.voters);
-  // A server that has left the root group learns of no new servers and addresses. The move is
-  // ordered again, and a member that stays then leads it.
+  // Without a root leader, as after its removal, this server learns of no new servers and
+  // addresses. So it hands over to a member that stays, and the root leader orders the move again.
   const raft::Core& core = group.host().core();
   if (!shared_.root.host().core().leader() && std::ranges::count(wanted.voters, core.self()) == 0) {
     const auto heir = std::ranges::find_if(wanted.voters, [&](const raft::Member& voter) {

@@ -15,7 +15,9 @@ constexpr Duration kContentionPauseMin = 10s;
 constexpr Duration kContentionPauseMax = 320s;
 constexpr size_t kContendedDirectoriesMax = 16'384;
 constexpr Duration kLeaseEndRetry = 100ms;
-constexpr Duration kSuspendedAfter = 500ms;  // without a confirmation that a writer waits for
+// A holder that confirms no recall for this long is suspended. On a far link that may happen in
+// each recall, and costs a log entry and a later renewal; the holder keeps its other leases.
+constexpr Duration kSuspendedAfter = 500ms;
 // The rows of a mount that is idle or dead are kept for this long, unless a writer needs them.
 constexpr Duration kIdleHolderKeptFor = 1h;
 // With more leases in a changed tree, the writer waits for one entry that ends all of the holder's.

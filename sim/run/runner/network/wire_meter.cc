@@ -44,7 +44,7 @@ uint64_t WireMeter::follow_starved_bytes() {
     // One connection may starve while another from the same host moves.
     sender.starved |= in.starved_segments > sender.starved_before;
     if (sender.starved) bytes += in.bytes_sent - sender.sent_before;
-    // Of an upload, only those bytes are excused that stayed in the starved connection's socket.
+    // If the path to this server has starved in the transfer, bytes that never arrived are excused.
     const PathTraffic& before = sender.to_it_before;
     const uint64_t sent = out.bytes_sent - before.bytes_sent;
     if (out.starved_segments > before.starved_segments)
