@@ -11,6 +11,7 @@
 #include "core/env/nursery.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/slots.h"
+#include "core/placement/class_choice.h"
 #include "core/placement/growth_room.h"
 #include "nodes/client/encryption/stored_files.h"
 #include "nodes/client/put/put_parts.h"
@@ -37,6 +38,7 @@ struct ConversionPlanner {
   };
 
   nodes::Client& client;
+  const placement::ClusterMap& map;
   placement::Policy policy;
   uint32_t level = 0;  // the depth of the tree's top, as in LayoutLevels
   ConversionPlan plan = {};
@@ -56,9 +58,10 @@ struct ConversionPlanner {
         directory = std::move(found);
         folder = above;
       }
-      const placement::Policy to = directory.layout_from.policy > level ? directory.policy : policy;
-      queued.push_back({file, file.layout.policy.value_or(directory.policy),
-                        to.with_class(file.cold_class.value_or(to.device_class()))});
+      const placement::Policy from = file.layout.policy.value_or(directory.policy);
+      placement::Policy to = directory.layout_from.policy > level ? directory.policy : policy;
+      if (file.cold_class) to = in_class_of(map, to, from.with_class(*file.cold_class));
+      queued.push_back({file, from, to});
     }
     co_await nursery(client.put_parts().env, [this](Nursery& lanes) {
       for (int i = 0; i < kPlannedFilesAtOnce; ++i) lanes.spawn(add_queued());
@@ -190,7 +193,8 @@ std::optional<placement::DeviceClass> ConversionPlan::overfull_class() const {
 Task<Result<ConversionPlan>> plan_conversion(nodes::Client& client, std::string path,
                                              placement::Policy policy) {
   const auto depth = path == "/" ? 0 : std::ranges::count(path, '/');
-  ConversionPlanner planner{client, policy, static_cast<uint32_t>(depth + 1)};
+  CO_TRY(before, co_await client.cluster_status());
+  ConversionPlanner planner{client, before.map, policy, static_cast<uint32_t>(depth + 1)};
   CO_TRY_VOID(co_await nodes::walk_stored_files(
       client, path, {std::bind_front(&ConversionPlanner::add_page, &planner), {}}));
   CO_TRY(status, co_await client.cluster_status());

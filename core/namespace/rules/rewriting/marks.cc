@@ -17,6 +17,7 @@
 #include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
 #include "core/namespace/store/trash_names.h"
+#include "core/placement/class_choice.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -123,10 +124,10 @@ class BlockMarker {
  private:
   // Waits for the mark of a conversion, which may ask files and snapshots for their consent.
   void mark_class(BlockId id, BlockRow block) {
-    const placement::Policy wanted = block.unmarked_policy().with_class(policy_.device_class());
+    const placement::Policy wanted = in_class_of(tables_.map(), block.unmarked_policy(), policy_);
     const bool is_free =
         !block.converts_to ||
-        (!block.marked_by && block.converts_to->with_class(policy_.device_class()) == wanted);
+        (!block.marked_by && in_class_of(tables_.map(), *block.converts_to, policy_) == wanted);
     if (is_free && block.destined_policy() != wanted) {
       block.marked_by = {};
       set_block_mark(tables_, block, wanted, std::nullopt);
@@ -230,7 +231,7 @@ MarkedRows rows_marked_by(const Tables& tables, const FileStep& step) {
                                  ? *step.removed_from
                                  : policy_of_names(tables, step.directory, row);
   if (is_stored_cold(storage_class_of(row.attributes.labels), row.policy.device_class()))
-    policy = policy.with_class(row.policy.device_class());
+    policy = in_class_of(tables.map(), policy, row.policy);
   // A removed file may be restored to any place, so its blocks are never weakened.
   const bool removed = step.removed_from || top_name_above(tables, step.directory) == kTrashName;
   BlockMarker marker(tables, policy, !removed, step.shared_too);
@@ -247,7 +248,8 @@ MarkedRows rows_marked_by(const Tables& tables, const ConvertBlocks& operation) 
     // The files that still have the block decide its class: one may be a cold object.
     placement::Policy policy = operation.policy;
     if (const auto block = tables.block(id); block && block->held_since == 0)
-      policy = policy.with_class(block->converts_to.value_or(block->policy).device_class());
+      policy =
+          in_class_of(tables.map(), policy, block->converts_to.value_or(block->unmarked_policy()));
     BlockMarker marker(tables, policy, false, operation.shared_too);
     marker.conversion = operation.conversion;
     marker.rows = std::move(rows);

@@ -14,6 +14,7 @@
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/snapshots/row_history.h"
 #include "core/namespace/store/tables.h"
+#include "core/placement/class_choice.h"
 #include "core/placement/placement.h"
 
 namespace dogfs::metadata {
@@ -50,7 +51,7 @@ bool is_packed_elsewhere(const Tables& tables, const FileRow& row,
 }
 
 // The storage policy that keeps all bytes as strong as they are. Nothing while a block is still
-// being written or converted.
+// being written or converted, or if the class has too few servers for that policy.
 std::optional<placement::Policy> policy_of_moved_bytes(const Tables& tables, const FileRow& row,
                                                        const placement::Policy& wanted) {
   placement::Policy policy = wanted;
@@ -60,7 +61,8 @@ std::optional<placement::Policy> policy_of_moved_bytes(const Tables& tables, con
       return std::nullopt;
     policy = stronger_policy(policy, block->unmarked_policy());
   }
-  return policy.with_class(wanted.device_class());
+  policy = in_class_of(tables.map(), policy, wanted);
+  return policy.device_class() == wanted.device_class() ? std::optional(policy) : std::nullopt;
 }
 
 // Finds the blocks that must not get colder, because a file that shares them is warmer.

@@ -15,6 +15,7 @@
 #include "core/namespace/rules/tree/trash.h"
 #include "core/namespace/store/access/features.h"
 #include "core/namespace/store/access/id_allocation.h"
+#include "core/placement/class_choice.h"
 
 namespace dogfs::metadata {
 namespace {
@@ -96,7 +97,7 @@ LayoutInForce layout_of_new_bytes(const Tables& tables, InodeId directory, const
   if (all_names)
     for (const InodeId other : directories_of_links(tables, row)) meet(layout_in(tables, other));
   if (is_stored_cold(storage_class_of(row.attributes.labels), row.policy.device_class()))
-    out.policy = out.policy.with_class(row.policy.device_class());
+    out.policy = in_class_of(tables.map(), out.policy, row.policy);
   return out;
 }
 

@@ -7,6 +7,7 @@
 #include "core/namespace/rules/rewriting/moves.h"
 #include "core/namespace/store/local_rows.h"
 #include "core/namespace/store/row_store.h"
+#include "sim/mutants/mutation.h"
 
 #include "tests/core/namespace/packs_fixture.h"
 #include "tests/core/namespace/rewriting/sparse_blocks.h"
@@ -436,6 +437,48 @@ TEST_CASE("an object gets its storage class when its last block has moved, and k
   fs.step("/d");
   CHECK_EQ(fs.row(extents[0].block).destined_policy().text(), "rs-3-3@hdd");
 }
+
+// A cold object on six hard disks, in a cluster whose default class has eight servers.
+struct NarrowClassFixture : TransitionFixture {
+  NarrowClassFixture() {
+    for (const uint32_t number : {13, 14}) done(lead(server(number)));
+    set_policy("/d", "rs-4-2");
+    done(put("/d/f", {1000}));
+    block = block_of("/d/f").block;
+    transition("/d/f");
+    recode(block);
+    REQUIRE_FALSE(transition("/d/f").waiting);
+  }
+  std::string policy_after_walk(const char* policy) {
+    set_policy("/d", policy);
+    step("/d");
+    return row(block).destined_policy().text();
+  }
+  std::string policy_after_block_step(const char* policy) {
+    done(lead(ConvertBlocks{{block}, *placement::Policy::parse(policy), true}));
+    return row(block).destined_policy().text();
+  }
+
+  BlockId block;
+};
+
+TEST_CASE("a conversion gives no block more shards than its class has servers") {
+  for (const auto convert :
+       {&NarrowClassFixture::policy_after_walk, &NarrowClassFixture::policy_after_block_step}) {
+    NarrowClassFixture fs;
+    CHECK_EQ((fs.*convert)("rs-6-2"), "rs-4-2@hdd");
+    CHECK_EQ((fs.*convert)("rs-3-3"), "rs-3-3@hdd");
+    CHECK_EQ((fs.*convert)("rs-4-4"), "rs-4-4");
+  }
+}
+
+#ifdef DOGFS_MUTANTS
+TEST_CASE("a conversion in a narrow class finds its mutant") {
+  mutation::plant("M9206");
+  CHECK_EQ(NarrowClassFixture().policy_after_block_step("rs-4-4"), "rs-4-4@hdd");
+  mutation::plant("");
+}
+#endif
 
 TEST_CASE("a transition gives one event, when the object gets its storage class") {
   TransitionFixture fs;
