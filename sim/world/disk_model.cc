@@ -33,12 +33,11 @@ bool DiskModel::is_troubled(Instant now) const {
       (rates_.read_error | rates_.write_error | rates_.sync_error | rates_.metadata_error |
        rates_.misdirected_write | rates_.shortage) != 0;
   return fails_at_random || syncs_to_fail_ + writes_to_misdirect_ > 0 || any_dead() ||
-         timing_.sync * slow_factor_ > kUsableSyncMax ||
-         std::max(stalled_until_, slowed_until_) > now;
+         sync_time() > kUsableSyncMax || std::max(stalled_until_, slowed_until_) > now;
 }
 
 void DiskModel::note_queued_until(Instant end) {
-  if (timing_.sync * slow_factor_ > kUsableSyncMax) slowed_until_ = std::max(slowed_until_, end);
+  if (sync_time() > kUsableSyncMax) slowed_until_ = std::max(slowed_until_, end);
 }
 
 void DiskModel::stall_until(Instant when) {

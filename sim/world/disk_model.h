@@ -73,6 +73,7 @@ class DiskModel {
   uint64_t writes_misdirected() const { return writes_misdirected_; }
   // Each operation takes so many times as long.
   void set_slow_factor(uint32_t factor);
+  Duration sync_time() const { return timing_.sync * slow_factor_; }
   // Of a hundred reads, so many do not find their bytes in the machine's memory.
   void set_cache_misses(uint32_t percent) { cache_misses_ = percent; }
   uint64_t cache_hits() const { return cache_hits_; }

@@ -10,6 +10,9 @@ namespace {
 
 using Role = UsabilityRecord::Role;
 
+// Each of a transaction's 16 steps may wait for a sync, and lost conflicts may make it four tries.
+constexpr int kSyncsOfTransaction = 64;
+
 // Judges the needs of one operation under the worst conditions of its span.
 class NeedsCheck {
  public:
@@ -114,9 +117,10 @@ class NeedsCheck {
     });
   }
   bool may_cut_transaction_short() const {
+    const Duration longest =
+        kPromisedRoundTrips * worst_.round_trip + kSyncsOfTransaction * worst_.sync;
     return worst_.has_several_groups &&
-           is_limited_below(
-               std::min<Duration>(kPromisedRoundTrips * worst_.round_trip, kPromisedTimeMin));
+           is_limited_below(std::min<Duration>(longest, kPromisedTimeMin));
   }
   // A client does not wait again for a group that has failed it. The group has T to elect a leader.
   bool may_be_refused_early(uint32_t caller, const Conditions& meanwhile) const {

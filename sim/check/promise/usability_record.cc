@@ -26,6 +26,7 @@ void Conditions::worsen(const Conditions& other) {
   unite_sorted(cut, other.cut);
   unite_sorted(voters, other.voters);
   round_trip = std::max(round_trip, other.round_trip);
+  sync = std::max(sync, other.sync);
   write_servers = std::max(write_servers, other.write_servers);
   stand_in_servers = std::max(stand_in_servers, other.stand_in_servers);
   spare_servers = std::min(spare_servers, other.spare_servers);

@@ -57,6 +57,7 @@ struct Conditions {
   std::vector<Pair> cut;                      // sorted; blocked or impaired in either direction
   std::vector<std::vector<uint32_t>> voters;  // sorted; each set needs a majority
   Duration round_trip{};                      // the longest, without faults and queues
+  Duration sync{};  // the longest of the metadata servers' disks, without queues
   // By the cluster's storage policy: the chunk servers that a write needs, also with stand-in
   // replicas, and how many servers every acknowledged block can spare.
   uint32_t write_servers = 0;

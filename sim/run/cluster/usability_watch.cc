@@ -80,6 +80,9 @@ const UsabilityRecord& UsabilityWatch::look() {
   // A new cluster has no past that it could remember.
   if (now_.is_forming)
     for (Hindrances& all : now_.machines) all = {};
+  now_.sync = {};
+  for (Host* host : cluster_.metadata())
+    now_.sync = std::max(now_.sync, host->disk_model().sync_time());
   find_paths();
   find_voters();
   record_.note(cluster_.now(), now_);

@@ -148,6 +148,17 @@ TEST_CASE_FIXTURE(ForgedWorld, "a client with a short time limit may fail for T 
   }
 }
 
+TEST_CASE_FIXTURE(ForgedWorld, "slow syncs may cut a transaction short only for a hasty client") {
+  record.set_patience(kClient, 1s);
+  suffer([](Conditions& world) {
+    world.has_several_groups = true;
+    world.sync = 20ms;
+  });
+  CHECK(promise({}).needs_repeats);
+  CHECK_FALSE(promise({}, 10s).needs_repeats);
+  CHECK_FALSE(promise({}, 30s, kOtherClient).needs_repeats);
+}
+
 TEST_CASE_FIXTURE(ForgedWorld, "a promised operation ends within T and the time of its bytes") {
   sound.round_trip = 100ms;
   record.note(Instant(1ms), sound);
