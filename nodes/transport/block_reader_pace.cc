@@ -165,7 +165,11 @@ void BlockReader::probe_link(Progress& progress, const Progress::UnderWay& asked
 void BlockReader::collect_probes(Progress& progress) {
   for (auto each = progress.probes.begin(); each != progress.probes.end();) {
     const auto bytes = each->second.read->outcome(progress.deadline);
-    if (bytes && *bytes) note_rate(each->first, each->second);
+    if (bytes && *bytes) {
+      // The server was doubted while its probe was open. Now only the probe's rate counts.
+      parts_.health.answered(shard(each->first)->node);
+      note_rate(each->first, each->second);
+    }
     each = bytes ? progress.probes.erase(each) : std::next(each);
   }
 }
