@@ -16,8 +16,9 @@
 namespace dogfs::nodes {
 namespace {
 
-// The session of any client that ends in a group meanwhile costs a try.
 constexpr int kTriesInGroup = 8;
+// No expiry refuses a request that has seen this index. Only a harmless request may claim that.
+constexpr LogIndex kAfterAllExpiries(UINT64_MAX - 1);
 
 // Sends the request's numbers again, with an operation that needs no right and no space, and that
 // never succeeds. So this works at every cluster version.
@@ -39,10 +40,24 @@ Task<Result<MetadataAnswer>> ask_for_outcome(MetadataCalls& calls,
                           std::ranges::count(calls.routes().groups(), sent.group) == 0;
     co_return fail(answer.error().as(is_final ? Code::kUnknown : Code::kUnavailable));
   }
-  if (metadata::index_at(answer->index) < sent.seen)
+  if (sent.seen != kAfterAllExpiries && metadata::index_at(answer->index) < sent.seen)
     co_return fail(Code::kUnknown, "metadata group {} has lost entries since request {} was sent",
                    sent.group, sent.request);
   co_return answer;
+}
+
+// Returns whether the cluster will never again serve the session of a request that it has refused.
+// A group refuses a session's first request if any session has expired since the request was sent,
+// and a leader may end hundreds in a row. A harmless request opens the session regardless.
+Task<bool> is_session_lost(MetadataCalls& calls, SentRequest refused, int refusals,
+                           Duration limit) {
+  if (!refused.is_routed) co_return true;
+  if (refusals == 1) co_return false;
+  refused.seen = kAfterAllExpiries;
+  const auto answer = co_await ask_for_outcome(calls, {}, refused, limit);
+  if (!answer) co_return false;
+  const auto response = proto::decode_response(answer->body.text());
+  co_return response && !*response && response->error().is(Code::kUnknown);
 }
 
 std::unexpected<Error> no_room_error(const MetadataCalls& calls, GroupId group, bool is_routed,
@@ -270,9 +285,10 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     if (response) co_return At<metadata::Reply>{answer->index, std::move(*response)};
     if (!response.error().is(Code::kUnknown)) co_return fail(std::move(response).error());
     // The session has expired. A group opens it again for a request with the index of this answer.
-    const int tries = route ? kTriesInGroup : 1;
-    if (++expiries >= tries && shared_->registered == registered) shared_->registered.reset();
-    if (expiries > tries || answer->doubtful_attempts > 0)
+    if (co_await is_session_lost(calls_, request.numbers(route), ++expiries, way.left()) &&
+        shared_->registered == registered)
+      shared_->registered.reset();
+    if (expiries > (route ? kTriesInGroup : 1) || answer->doubtful_attempts > 0)
       co_return fail(std::move(response).error());
     if (watcher_) watcher_(std::nullopt);
   }
