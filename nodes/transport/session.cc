@@ -17,7 +17,8 @@ namespace dogfs::nodes {
 namespace {
 
 constexpr int kTriesInGroup = 8;
-// No expiry refuses a request that has seen this index. Only a harmless request may claim that.
+// A group refuses a session's first request if any session has expired since the request was sent,
+// and a leader may end hundreds in a row. With this index a harmless request opens it regardless.
 constexpr LogIndex kAfterAllExpiries(UINT64_MAX - 1);
 
 // Sends the request's numbers again, with an operation that needs no right and no space, and that
@@ -44,20 +45,6 @@ Task<Result<MetadataAnswer>> ask_for_outcome(MetadataCalls& calls,
     co_return fail(Code::kUnknown, "metadata group {} has lost entries since request {} was sent",
                    sent.group, sent.request);
   co_return answer;
-}
-
-// Returns whether the cluster will never again serve the session of a request that it has refused.
-// A group refuses a session's first request if any session has expired since the request was sent,
-// and a leader may end hundreds in a row. A harmless request opens the session regardless.
-Task<bool> is_session_lost(MetadataCalls& calls, SentRequest refused, int refusals,
-                           Duration limit) {
-  if (!refused.is_routed) co_return true;
-  if (refusals == 1) co_return false;
-  refused.seen = kAfterAllExpiries;
-  const auto answer = co_await ask_for_outcome(calls, {}, refused, limit);
-  if (!answer) co_return false;
-  const auto response = proto::decode_response(answer->body.text());
-  co_return response && !*response && response->error().is(Code::kUnknown);
 }
 
 std::unexpected<Error> no_room_error(const MetadataCalls& calls, GroupId group, bool is_routed,
@@ -229,6 +216,7 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
   RoutedRequest way(calls_, limit_);
   const auto is_idle = [this](LastUse use) { return use.is_older_than(calls_.idle_max(), env_); };
   bool has_settled = false;
+  bool must_open = false;
   for (int expiries = 0;;) {
     if (way.is_from_other_history()) expiries = 0;  // the tries were counted for other groups
     CO_TRY(registered, co_await this->registered(way));
@@ -246,7 +234,8 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
       if (co_await way.wait(lane.room)) continue;
       co_return no_room_error(calls_, way.group(), route.has_value(), limit_);
     }
-    if (is_idle(lane.used) && is_idle(registered->opened)) {
+    if (must_open && route) route->seen = kAfterAllExpiries;
+    if (std::exchange(must_open, false) || (is_idle(lane.used) && is_idle(registered->opened))) {
       CO_TRY_VOID(co_await try_idle(registered, lane, route, way));
       continue;
     }
@@ -281,15 +270,13 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
     note(answer->index);
     lane.used.note(env_);
     if (!decoded) co_return fail(Code::kUnknown, "an answer that says {}", decoded.error().message);
-    metadata::Response& response = *decoded;
-    if (response) co_return At<metadata::Reply>{answer->index, std::move(*response)};
-    if (!response.error().is(Code::kUnknown)) co_return fail(std::move(response).error());
+    if (*decoded) co_return At<metadata::Reply>{answer->index, std::move(**decoded)};
+    if (!decoded->error().is(Code::kUnknown)) co_return fail(std::move(*decoded).error());
     // The session has expired. A group opens it again for a request with the index of this answer.
-    if (co_await is_session_lost(calls_, request.numbers(route), ++expiries, way.left()) &&
-        shared_->registered == registered)
-      shared_->registered.reset();
+    must_open = ++expiries > 1 && route;
+    if (!route && shared_->registered == registered) shared_->registered.reset();
     if (expiries > (route ? kTriesInGroup : 1) || answer->doubtful_attempts > 0)
-      co_return fail(std::move(response).error());
+      co_return fail(std::move(*decoded).error());
     if (watcher_) watcher_(std::nullopt);
   }
 }
@@ -302,7 +289,8 @@ Task<Result<void>> Session::try_idle(std::shared_ptr<Registered> registered, Lan
   const auto stored = co_await settle(request.numbers(route), way.left());
   if (!stored && !may_be_applied(stored.error())) co_return fail(stored.error());
   lane.used.note(env_);
-  if (!stored && !route && shared_->registered == registered) shared_->registered.reset();
+  const bool is_lost = !stored && (!route || route->seen == kAfterAllExpiries);
+  if (is_lost && shared_->registered == registered) shared_->registered.reset();
   co_return Result<void>();
 }
 
