@@ -16,9 +16,11 @@
 namespace dogfs::nodes {
 namespace {
 
+// A request fails if its group has refused it for an expired session more often than this.
 constexpr int kTriesInGroup = 8;
 // A group refuses a session's first request if any session has expired since the request was sent,
-// and a leader may end hundreds in a row. With this index a harmless request opens it regardless.
+// and a leader may end hundreds in a row. A request that claims to have seen this index opens the
+// session regardless. Only a harmless request may do so, since a late copy is executed again.
 constexpr LogIndex kAfterAllExpiries(UINT64_MAX - 1);
 
 // Sends the request's numbers again, with an operation that needs no right and no space, and that
@@ -282,7 +284,8 @@ Task<Result<Session::At<metadata::Reply>>> Session::execute(metadata::Operation 
 }
 
 // A change that meets an expired session after a lost attempt stays unknown. So a session that may
-// have expired is first tried with a request that changes nothing.
+// have expired is first tried with a request that changes nothing. With kAfterAllExpiries, a
+// group refuses that request only if it cannot serve the session.
 Task<Result<void>> Session::try_idle(std::shared_ptr<Registered> registered, Lane& lane,
                                      std::optional<metadata::Route> route, RoutedRequest& way) {
   const Request request(for_nobody(*this), registered, lane);
