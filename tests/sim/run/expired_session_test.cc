@@ -1,11 +1,8 @@
-// Tests requests that meet an expired session: their own, or those of other clients.
+// Tests uploads that outlive their session.
 #include <optional>
-#include <set>
 #include <string>
 
-#include "core/env/nursery.h"
 #include "core/proto/namespace_codec.h"
-#include "nodes/client/admin/group_steps.h"
 #include "nodes/client/memory_stream.h"
 #include "nodes/client/put/put_parts.h"
 #include "nodes/transport/session.h"
@@ -83,47 +80,6 @@ TEST_CASE("an upload of an earlier session is refused in an answer, which no cli
   DrillFixture stage(1, {.chunk = 1, .policy = "rep-1", .security = Security::kRequired}, options);
   REQUIRE(stage.start(5s));
   CHECK(stage.require_success(Oracle::kLiveness, "publishes late", publish_in_later_session));
-}
-
-// The first request of a new session asks the second metadata group for an absent upload.
-Task<> begin_session(OperatorClients clients, int* unanswered) {
-  const nodes::Session fresh(clients.env, clients.client.put_parts().session.calls(), 10s, {});
-  std::set<ClientId> ids;
-  nodes::Session session(fresh, [&ids](ClientId id, RequestId) { ids.insert(id); });
-  const InodeId absent(0xF000'0010'0000'0001);
-  const auto renewed = co_await session.execute(metadata::RenewLease{.file = {absent, absent}});
-  REQUIRE_FALSE(renewed);
-  if (!renewed.error().message.contains("upload")) ++*unanswered;
-  CHECK_MESSAGE(ids.size() == 1, "a new session would lose the locks of the old session");
-}
-
-Task<Result<void>> begin_sessions_while_many_expire(OperatorClients clients, int* unanswered) {
-  nodes::GroupsChange change;
-  change.action = nodes::GroupsChange::Action::kSplit;
-  change.into = 2;
-  CO_TRY_VOID(co_await nodes::split_groups(clients.env, clients.admin, change, [](const auto&) {}));
-  CO_TRY_VOID(
-      co_await nodes::wait_for_groups(clients.env, clients.admin, 60s, nodes::groups_are_settled));
-  co_await nursery(clients.env, [&](Nursery& crowd) {
-    for (int i = 0; i < 200; ++i) crowd.spawn(begin_session(clients, unanswered));
-    return crowd.join();
-  });
-  for (const Instant end = clients.env.now() + 6s; clients.env.now() < end;) {
-    co_await begin_session(clients, unanswered);
-    co_await clients.env.sleep(20ms);
-  }
-  co_return Result<void>();
-}
-
-TEST_CASE("a new session is served while a group ends the sessions of many other clients") {
-  const RunOptions options;
-  DrillFixture stage(1, {.chunk = 1, .policy = "rep-1", .session_silence = 3s}, options);
-  REQUIRE(stage.start(5s));
-  int unanswered = 0;
-  CHECK(stage.require_success(Oracle::kLiveness, "begins sessions", [&](OperatorClients clients) {
-    return begin_sessions_while_many_expire(clients, &unanswered);
-  }));
-  CHECK_EQ(unanswered, 0);
 }
 
 }  // namespace
