@@ -122,7 +122,8 @@ class Counts(unittest.TestCase):
     def setUp(self):
         self.place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="dogfs ")))
         for name in ("tools/test", "tools/build", "tools/testing/results.py",
-                     "tools/testing/scenarios.py", "tools/testing/timed.py", ".ci/run"):
+                     "tools/testing/scenarios.py", "tools/testing/timed.py",
+                     "tools/testing/shares.txt", ".ci/run"):
             (self.place / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(SOURCE / name, self.place / name)
         for name, text in (("CMakePresets.json", PRESETS), ("CMakeLists.txt", PROJECT),
@@ -180,6 +181,43 @@ class Counts(unittest.TestCase):
         self.assertIn("failed in long: long_test.rest\n", said)
         usage = subprocess.check_output([self.place / "tools/test", "--help"], text=True)
         self.assertRegex(usage, r"parts of the second tier:.* long\b")
+
+    def test_a_share_skips_only_the_tests_and_parts_of_other_shares(self):
+        self.write("broken", "")
+        self.write("tools/testing/shares.txt", "# 3 none_test\n1 process_test.staging\n\n2 long\n")
+        command = "tools/test --part long --part programs --share "
+        said = self.check(command + "1", 1, "0 passed, 1 failed, 2 skipped")
+        self.assertIn("skipped long: it is in share 2\n", said)
+        self.assertIn("failed in programs: process_test.staging\n", said)
+        said = self.check(command + "2", 1, "1 passed, 1 failed, 2 skipped")
+        self.assertIn("skipped process_test.staging: it is in share 1\n", said)
+        self.assertIn("failed in long: long_test.rest\n", said)
+        for wrong in ("3", "", "'#'"):
+            said = self.check(f"{command}{wrong} 2>&1; echo $?", 0, "2")
+            self.assertIn("--share needs the number of a share", said)
+
+    def test_the_commit_selects_the_share_of_ci(self):
+        self.write("tools/test", '#!/bin/sh\necho "options: $*."; echo "1 passed, 0 failed"\n')
+        self.assertIn("options: --remaining.", self.check(".ci/run", 0, "2 passed, 0 failed"))
+        (self.place / ".git").mkdir()
+        self.write("git", '#!/bin/sh\necho "$COMMIT"\n')
+        for commit, given, share in (("00000009", "", 1), ("0000000a", "", 2), ("fffffffe", "", 3),
+                                     ("00000009", "3", 3)):
+            said = self.check(f'COMMIT={commit}ff PATH="$PWD:$PATH" .ci/run {given}', 0,
+                              "2 passed, 0 failed")
+            self.assertIn(f"options: --remaining --share {share}.", said)
+
+    def test_each_name_in_the_shares_is_one_test_or_part_of_the_second_tier(self):
+        lines = (SOURCE / "tools/testing/shares.txt").read_text().splitlines()
+        names = [name for line in lines if line[:1].isdigit() for name in line.split()[1:]]
+        self.assertEqual(len(names), len(set(names)))
+        usage = subprocess.check_output([self.place / "tools/test", "--help"], text=True)
+        known = re.search(r"parts of the second tier:(.*)", usage)[1].split()
+        known += re.findall(r"(?m)^dogfs_script_test\((\w+)(?!.*LABEL kills)",
+                            (SOURCE / "CMakeLists.txt").read_text())
+        known += [f"process_test.{file.name.removesuffix('_test.cc')}"
+                  for file in (SOURCE / "tests/process").rglob("*_test.cc")]
+        self.assertEqual(set(names) - set(known), set())
 
     def test_each_scenario_counts(self):
         for folder in ("scenarios/long", "scenarios/service", "build/release"):
