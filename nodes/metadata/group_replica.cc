@@ -114,6 +114,8 @@ Task<> GroupReplica::drive(Nursery& children) {
 Task<> GroupReplica::sync_with_root_group() {
   for (;; co_await shared_.env.sleep(kFollowRootEvery)) {
     co_await group.leadership();
+    // A handover can be put off or fail, and a move that has begun is not ordered again.
+    co_await hand_over_if_leaving(raft::membership_of(group.host().core().configuration()).voters);
     const auto current = co_await group.catch_up();
     if (!current) continue;
     const metadata::StateMachine& root = shared_.root.state();
@@ -308,6 +310,18 @@ Task<> GroupReplica::hand_over(NodeId successor) {
   group.host().transfer_leadership(*voter);
 }
 
+// Without a root leader, as after its removal, this server learns of no new servers and addresses,
+// and could not finish a move. So it hands over to a member that stays.
+Task<> GroupReplica::hand_over_if_leaving(std::vector<raft::Member> staying) {
+  const raft::Core& core = group.host().core();
+  if (shared_.root.host().core().leader() || std::ranges::count(staying, core.self()) > 0)
+    co_return;
+  const auto heir = std::ranges::find_if(staying, [&](const raft::Member& voter) {
+    return core.configuration().is_voter(voter) && core.is_heard(voter);
+  });
+  if (heir != staying.end()) co_await hand_over(heir->node);
+}
+
 Task<Result<std::string>> GroupReplica::relayed_heartbeat(proto::HeartbeatRequest request) {
   CO_TRY_VOID(co_await chunk_work.hear(request));
   proto::HeartbeatReply reply;
@@ -337,16 +351,8 @@ Task<Result<std::string>> GroupReplica::move(proto::MoveGroupRequest request) {
   for (const proto::GroupMember& voter : request.voters())
     wanted.voters.push_back({NodeId(voter.node()), StoreId(voter.store())});
   std::ranges::sort(wanted.voters);
-  // Without a root leader, as after its removal, this server learns of no new servers and
-  // addresses. So it hands over to a member that stays, and the root leader orders the move again.
-  const raft::Core& core = group.host().core();
-  if (!shared_.root.host().core().leader() && std::ranges::count(wanted.voters, core.self()) == 0) {
-    const auto heir = std::ranges::find_if(wanted.voters, [&](const raft::Member& voter) {
-      return core.configuration().is_voter(voter) && core.is_heard(voter);
-    });
-    if (heir != wanted.voters.end()) co_await hand_over(heir->node);
-  }
-  const raft::Configuration& now = core.configuration();
+  co_await hand_over_if_leaving(wanted.voters);  // the root leader then orders the move again
+  const raft::Configuration& now = group.host().core().configuration();
   if (wanted.voters == raft::membership_of(now).voters) co_return std::string();
   // A move may replace an unfinished move. Even then no voter leaves before a new member votes.
   for (const raft::Member& voter : wanted.voters)

@@ -111,6 +111,7 @@ class GroupReplica {
   Task<Result<std::string>> block_rows(proto::BlockRowsRequest request);
   Task<Result<std::string>> move(proto::MoveGroupRequest request);
   Task<> hand_over(NodeId successor);
+  Task<> hand_over_if_leaving(std::vector<raft::Member> staying);
   void describe_members(proto::GroupStatus& status) const;
   void describe_blocks(proto::GroupStatus& status) const;
 
