@@ -110,7 +110,7 @@ Task<> GroupReplica::drive(Nursery& children) {
 }
 
 // Copies changes of the cluster map and the incarnation into this group's log. Every server has the
-// root group's state, so this needs no message.
+// root group's state, so this needs no message. A leaving server hands the group over instead.
 Task<> GroupReplica::sync_with_root_group() {
   for (;; co_await shared_.env.sleep(kFollowRootEvery)) {
     co_await group.leadership();
