@@ -32,7 +32,10 @@ void check_export_text(const WholeExport& exported, Violations& violations) {
 Task<> ExportWatch::keep_exporting(OperatorClients clients) {
   for (; !stopping_; co_await clients.env.sleep(kExportEvery)) {
     KeptExport kept;
-    if (!co_await clients.client.export_namespace(kept)) continue;
+    // The frozen rows are in the memory of particular servers.
+    if (!co_await errors_.watch("an export", clients.client.export_namespace(kept), {},
+                                kEveryMetadataServer))
+      continue;
     ++exports_;
     check_exported_names(kept.whole.rows, violations_);
     if (const uint64_t clock = census_.earliest_trash_clock();

@@ -33,7 +33,8 @@ class ExportWatch final : public WorkloadRun {
   explicit ExportWatch(const RunContext& run)
       : cluster_(run.simulation->cluster),
         census_(run.simulation->census),
-        violations_(run.violations) {}
+        violations_(run.violations),
+        errors_(run.errors) {}
 
   void faults_begin() override {
     boot_operator(cluster_, "exporter",
@@ -50,6 +51,7 @@ class ExportWatch final : public WorkloadRun {
   Cluster& cluster_;
   CensusTaker& census_;
   Violations& violations_;
+  ErrorJudge& errors_;
   bool stopping_ = false;
   bool ended_ = false;
   uint64_t exports_ = 0;
