@@ -42,6 +42,9 @@ struct Options {
   // For a group that split off: a member may have missed the split, and still be needed to elect
   // the leader that sends it the state. Under its store id it has forgotten nothing.
   bool votes_while_blank = false;
+  // A delay is forgotten when no heartbeat has confirmed it for this long. Callers wait for a fixed
+  // time, so a host with longer ticks gives fewer.
+  uint64_t memory_ticks = kMemoryTicks;
 };
 
 // THE HOST'S OBLIGATIONS
@@ -267,7 +270,7 @@ class Core {
   void follow_configuration();
   void advance_membership();
   std::vector<Member> ready_newcomers() const;
-  void hand_over();
+  void hand_over(ResignDecision::Reason reason);
 
   // core_reads.cc
   void on(ReadIndex read);
@@ -295,7 +298,7 @@ class Core {
   uint64_t promised_until_ = 0;  // with a lease: elects nobody before this tick
 
   Links links_;
-  TimeoutEstimator patience_{options_.election_ticks};
+  TimeoutEstimator patience_{options_.election_ticks, options_.memory_ticks};
   Member last_leader_;                         // that this member followed
   std::optional<uint64_t> leader_round_trip_;  // as that leader said; older builds do not
 

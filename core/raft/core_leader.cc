@@ -2,6 +2,7 @@
 // 6.2 (a leader that its quorum does not hear steps down) and 10.2.1 (disk beside network).
 
 #include <algorithm>
+#include <tuple>
 
 #include "core/base/check.h"
 #include "core/raft/core.h"
@@ -36,11 +37,22 @@ void Core::resign(ResignDecision::Reason reason) {
   become_follower(term(), Member());
 }
 
+// The followers still hear this leader, so they would wait for a whole timeout.
+void Core::hand_over(ResignDecision::Reason reason) {
+  const auto& followers = leading().followers;
+  const auto heir = std::ranges::max_element(followers, {}, [&](const auto& follower) {
+    const auto& [member, progress] = follower;
+    return std::tuple(configuration().is_voter(member), progress.match(), progress.heard_at);
+  });
+  if (heir != followers.end()) send(heir->first, TimeoutNow{});
+  resign(reason);
+}
+
 void Core::tick_leader() {
   if (now_ - election_timer_start_ >= options_.election_ticks) {
     election_timer_start_ = now_;
     if (!quorum_is_active()) return resign(ResignDecision::Reason::kNoQuorum);
-    if (own_disk_hangs()) return resign(ResignDecision::Reason::kDiskHangs);
+    if (own_disk_hangs()) return hand_over(ResignDecision::Reason::kDiskHangs);
     for (auto& [member, progress] : leading().followers) progress.active = false;
   }
   Leader& leader = leading();
@@ -51,7 +63,7 @@ void Core::tick_leader() {
   end_deferral();
   begin_lease_round();
   for (auto& [member, progress] : leader.followers) {
-    progress.delay.decay(now_);
+    progress.delay.decay(now_, options_.memory_ticks);
     if (now_ % std::max<uint64_t>(1, round_trip_to(member, progress)) == 0) progress.allow_probe();
     if (is_heartbeat_due(member)) send_heartbeat(member, progress);
   }

@@ -15,9 +15,6 @@ constexpr uint64_t kAppendsInFlightFactorMax = 16;
 // In minimum timeouts. A leader that hears nothing must step down before its host closes the
 // unresponsive connections. Its followers then learn of it, and do not wait as long again.
 constexpr uint64_t kLeaderTimeoutMax = 25;
-// A leader's own slow link excuses its silence for this long. A request may have waited for that
-// link before, and must still end within the time of promise P8.
-constexpr uint64_t kSilentLeaderTicks = 200;
 // A pause in a follower's answers is a stall from this share of the timeout on.
 constexpr uint64_t kStallsPerTimeout = 4;
 // In minimum timeouts. A connection that pauses for longer is stuck, and copies must not hide that.
@@ -80,11 +77,13 @@ uint64_t Core::election_ticks() const {
   return patience_.ticks(round_trip_to_leader());
 }
 
-// Once the leader has been silent for long, only the present links to the other voters count.
+// A leader's own slow link excuses its silence for two thirds of the memory. A request may have
+// waited for that link before, and must still end within the time of promise P8. Afterwards only
+// the present links to the other voters count.
 TimeoutEstimator::RoundTrip Core::round_trip_to_leader() const {
   const uint64_t estimate = link_to(leader()).round_trip;
   const uint64_t likely = leader_round_trip_.value_or(estimate);
-  if (now_ - election_timer_start_ <= kSilentLeaderTicks) return {likely, estimate};
+  if (now_ - election_timer_start_ <= options_.memory_ticks * 2 / 3) return {likely, estimate};
   uint64_t longest = 0;
   for (const Member& voter : configuration().voters)
     if (voter != leader()) longest = std::max(longest, link_to(voter).round_trip);

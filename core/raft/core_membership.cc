@@ -115,8 +115,9 @@ void Core::advance_membership() {
   if (!is_settled()) return;
   const Configuration& now = configuration();
   if (now.joint()) return append_configuration(leave(now));
+  // Thesis 4.2.2: a leader that is no voter of the new configuration leads until it is committed.
   // Also one that left and is to come back: that is for a voter to finish.
-  if (!now.is_voter(options_.self)) return hand_over();
+  if (!now.is_voter(options_.self)) return hand_over(ResignDecision::Reason::kRemoved);
   if (now.target.empty()) return;
   const std::vector<Member> ready = ready_newcomers();
   if (ready.empty()) return;
@@ -133,17 +134,6 @@ std::vector<Member> Core::ready_newcomers() const {
     return !progress || !progress->caught_up() || !is_heard(member);
   });
   return ready;
-}
-
-// Thesis 4.2.2: a leader that is no voter of the new configuration leads until it is committed.
-void Core::hand_over() {
-  const auto& followers = leading().followers;
-  const auto heir = std::ranges::max_element(followers, {}, [&](const auto& follower) {
-    const bool voter = configuration().is_voter(follower.first);
-    return std::pair(voter, follower.second.match());
-  });
-  if (heir != followers.end()) send(heir->first, TimeoutNow{});
-  resign(ResignDecision::Reason::kRemoved);
 }
 
 }  // namespace dogfs::raft

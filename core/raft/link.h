@@ -11,7 +11,7 @@
 
 namespace dogfs::raft {
 
-// A delay is forgotten when no heartbeat has confirmed it for this long.
+// The default of Options::memory_ticks.
 inline constexpr uint64_t kMemoryTicks = 300;
 
 struct Link {

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "core/raft/link.h"
-
 namespace dogfs::raft {
 namespace {
 
@@ -15,8 +13,8 @@ constexpr uint64_t kDoublingsMax = 5;
 constexpr uint64_t kShortTermTimeouts = 10;
 // The longest timeout, in minimum timeouts.
 constexpr uint64_t kPatienceMax = 50;
-// The remembered peak heartbeat delay decays by a quarter in this many ticks.
-constexpr uint64_t kDelayDecaysAfter = 100;
+// The remembered peak heartbeat delay decays by a quarter this often before it is forgotten.
+constexpr uint64_t kDecaysInMemory = 3;
 
 }  // namespace
 
@@ -35,7 +33,7 @@ void TimeoutEstimator::tick() {
 void TimeoutEstimator::begin_term(uint64_t timeout) {
   if (term_age_ < kShortTermTimeouts * timeout && doublings_ < kDoublingsMax) ++doublings_;
   term_age_ = 0;
-  doubled_for_ = kMemoryTicks + 2 * timeout;  // an election may take twice its timeout
+  doubled_for_ = memory_ticks_ + 2 * timeout;  // an election may take twice its timeout
 }
 
 void HeartbeatDelay::answered(uint64_t sent_at, uint64_t now) {
@@ -57,10 +55,10 @@ void HeartbeatDelay::stalled(uint64_t ticks, uint64_t now) {
   lasting_at_ = now;
 }
 
-void HeartbeatDelay::decay(uint64_t now) {
-  if (now - answered_at_ > latest_ + kMemoryTicks) latest_ = 0;
-  if (now - lasting_at_ > kMemoryTicks) lasting_ = 0;
-  if (now - decayed_at_ < kDelayDecaysAfter) return;
+void HeartbeatDelay::decay(uint64_t now, uint64_t memory_ticks) {
+  if (now - answered_at_ > latest_ + memory_ticks) latest_ = 0;
+  if (now - lasting_at_ > memory_ticks) lasting_ = 0;
+  if (now - decayed_at_ < memory_ticks / kDecaysInMemory) return;
   lasting_ = lasting_ * 3 / 4;
   decayed_at_ = now;
 }

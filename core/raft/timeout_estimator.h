@@ -5,11 +5,14 @@
 
 #include <cstdint>
 
+#include "core/raft/link.h"
+
 namespace dogfs::raft {
 
 class TimeoutEstimator {
  public:
-  explicit TimeoutEstimator(uint64_t ticks_min) : ticks_min_(ticks_min) {}
+  explicit TimeoutEstimator(uint64_t ticks_min, uint64_t memory_ticks = kMemoryTicks)
+      : ticks_min_(ticks_min), memory_ticks_(memory_ticks) {}
 
   struct RoundTrip {
     uint64_t likely = 0;
@@ -23,6 +26,7 @@ class TimeoutEstimator {
 
  private:
   uint64_t ticks_min_;
+  uint64_t memory_ticks_;
   uint64_t term_age_ = 0;
   uint64_t doublings_ = 0;
   uint64_t doubled_for_ = 0;  // the age of the term at which the doublings end
@@ -38,7 +42,7 @@ class HeartbeatDelay {
   void stalled(uint64_t ticks, uint64_t now);
   bool measured() const { return sent_at_ != 0; }
   // Call it at every tick: the delay also decays, and is forgotten, while no answer arrives.
-  void decay(uint64_t now);
+  void decay(uint64_t now, uint64_t memory_ticks = kMemoryTicks);
   uint64_t ticks() const;
 
  private:

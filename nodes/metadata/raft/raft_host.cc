@@ -106,8 +106,6 @@ void RaftHost::report_links() {
   if (links != core_->links()) step(raft::ReportLinks{std::move(links)});
 }
 
-static_assert(raft::kMemoryTicks * 20ms == rpc::kPeerMemory, "at the default tick");
-
 // The bound keeps one stalled server from holding up every wait.
 Duration RaftHost::stretched(Duration least, int round_trips) const {
   return rpc::Wait{least, round_trips}.over(std::min(parts_.peers.round_trip(), waits::kOpinion));

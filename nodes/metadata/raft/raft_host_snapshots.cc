@@ -7,6 +7,7 @@
 #include "core/env/nursery.h"
 #include "core/env/shortage.h"
 #include "core/raft/record.h"
+#include "core/rpc/progress/peer_wait.h"
 #include "nodes/metadata/raft/raft_host.h"
 #include "nodes/metadata/raft/snapshot_pieces.h"
 
@@ -69,7 +70,9 @@ RaftHost::RaftHost(Env& env, RaftHostOptions options, const RaftHostParts& parts
       requests_wanted_(env),
       role_changed_(env),
       failed_(env) {
-  core_.emplace(options_.raft, std::move(recovered), env.random().fork("raft"));
+  raft::Options core_options = options_.raft;
+  core_options.memory_ticks = static_cast<uint64_t>(rpc::kPeerMemory / options_.tick);
+  core_.emplace(core_options, std::move(recovered), env.random().fork("raft"));
   hard_state_ = core_->hard_state();
   draw_snapshot_delay();
   // Where in the log the recovered entries stand is not known: all of it is kept for them.

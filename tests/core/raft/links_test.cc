@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "sim/mutants/mutation.h"
+
 #include "tests/core/raft/cluster.h"
 
 #include "tests/doctest.h"
@@ -34,7 +36,8 @@ struct DelayedGroup {
     REQUIRE(cluster.oracle().violations().empty());
   }
   void collect() {
-    for (const auto& [node, server] : cluster.servers()) cluster.persist(node);
+    for (const auto& [node, server] : cluster.servers())
+      if (node != hung) cluster.persist(node);
     while (!cluster.network().empty()) {
       const Message& message = wire.emplace_back(now + one_way, cluster.take(0)).second;
       const auto* append = std::get_if<AppendRequest>(&message.body);
@@ -58,6 +61,7 @@ struct DelayedGroup {
   uint64_t one_way = 0;
   bool stalled = false;
   NodeId deaf;  // this member gets no messages
+  NodeId hung;  // this member's disk ends no write
   size_t entries_sent = 0;
   size_t longest_append = 0;
 };
@@ -194,6 +198,49 @@ TEST_CASE("followers forget the long delay of a leader that died as the links re
   group.pass(50 + kMemoryTicks + 60);
   CHECK(group.cluster.leader());
 }
+
+bool replaces_slow_leader_within_a_short_memory() {
+  Options options;
+  options.memory_ticks = 120;
+  DelayedGroup group(1, options);
+  group.pass(60);
+  for (; group.one_way < 30; ++group.one_way) group.pass(20);
+  REQUIRE_GT(group.timeout(), 250);
+  group.cluster.crash(group.cluster.leader());
+  group.one_way = 0;
+  group.pass(30 + options.memory_ticks);
+  return bool(group.cluster.leader());
+}
+
+TEST_CASE("with a shorter memory, followers give up a slow leader sooner") {
+  CHECK(replaces_slow_leader_within_a_short_memory());
+}
+
+bool replaces_hung_leader_at_once() {
+  DelayedGroup group(1);
+  group.pass(60);
+  for (; group.one_way < 20; ++group.one_way) group.pass(20);
+  group.one_way = 0;
+  group.hung = group.cluster.leader();
+  group.commit_entries(1, 10);
+  REQUIRE_GT(group.timeout(), 100);
+  group.pass(55);
+  return group.cluster.leader() && group.cluster.leader() != group.hung;
+}
+
+TEST_CASE("a leader whose disk hangs spares its followers their long timeout") {
+  CHECK(replaces_hung_leader_at_once());
+}
+
+#ifdef DOGFS_MUTANTS
+TEST_CASE("failovers after slow links find their mutants") {
+  mutation::plant("M9212");
+  CHECK_FALSE(replaces_hung_leader_at_once());
+  mutation::plant("M9213");
+  CHECK_FALSE(replaces_slow_leader_within_a_short_memory());
+  mutation::plant("");
+}
+#endif
 
 TEST_CASE("a leader forgets the delay of a follower that no longer answers") {
   HeartbeatDelay delay;
