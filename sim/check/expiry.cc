@@ -102,8 +102,14 @@ void ExpiryJudge::note_signs(const CommittedCommand& committed, const Appended& 
   if (changed != nullptr && std::holds_alternative<metadata::ClaimFile>(command.operation) &&
       !uploads_.contains(changed->claim))
     note(uploads_[changed->claim]);
+  if (changed != nullptr && changed->obstacle == metadata::Obstacle::kNone && changed->claim.file)
+    claim_holders_.try_emplace(changed->claim, command.client);
+  // A mount's new session cannot renew the claims of its expired session.
   if (const auto* renewal = std::get_if<metadata::RenewClaims>(&command.operation))
-    for (const metadata::FileHandle claim : renewal->claims) note(uploads_[claim]);
+    for (const metadata::FileHandle claim : renewal->claims)
+      if (const auto holder = claim_holders_.find(claim);
+          holder == claim_holders_.end() || holder->second == command.client)
+        note(uploads_[claim]);
   // A start that is repeated begins nothing and names no upload.
   const auto* start = answer_as<metadata::UploadStarted>(committed);
   if (start != nullptr && !uploads_.contains(start->file)) note(uploads_[start->file]);

@@ -87,6 +87,7 @@ class ExpiryJudge {
   std::vector<Appended> appended_;  // by index
   std::map<ClientId, Sign> clients_;
   std::map<metadata::FileHandle, Sign> uploads_;
+  std::map<metadata::FileHandle, ClientId> claim_holders_;
   std::set<RequestName> unfinished_;
   uint64_t sessions_ended_ = 0;
   uint64_t leases_ended_ = 0;

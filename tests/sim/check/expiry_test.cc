@@ -84,6 +84,18 @@ TEST_CASE("each renewal of a lease counts, and a clock may be as fast as it may 
   }
 }
 
+TEST_CASE("only the session that holds a claim renews it") {
+  for (const auto& [renewer, breaches] : {std::pair{kClient, 1}, {ClientId(8), 0}}) {
+    Forged forged;
+    forged.elect(1, 0s);
+    forged.commit(1, 1s, metadata::ClaimFile{}, kClient);
+    forged.commands.back().response = metadata::InodeChanged{.claim = kFile};
+    forged.commit(1, 4s, metadata::RenewClaims{{kFile}}, renewer);
+    forged.commit(1, 5s, end_lease());
+    CHECK_EQ(forged.breaches(), breaches);
+  }
+}
+
 TEST_CASE("a new leader counts from its election, not from what it never heard") {
   for (const auto& [when, breaches] : {std::pair{15s, 0}, {14s, 1}}) {
     Forged forged;
