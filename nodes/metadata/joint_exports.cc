@@ -1,5 +1,7 @@
 #include "nodes/metadata/joint_exports.h"
 
+#include <utility>
+
 #include "core/base/coding.h"
 #include "core/namespace/store/access/features.h"
 #include "core/proto/metadata.pb.h"
@@ -66,10 +68,11 @@ Task<Result<uint64_t>> JointExports::begin(std::optional<FrozenGroups> held) {
 }
 
 // Tells the groups from `first` on to keep their frozen states, which would otherwise expire before
-// their turn.
+// their turn, or make room for another export.
 Task<Result<void>> JointExports::keep(uint64_t id, size_t first) {
   Export& running = exports_.at(id);
-  if (env_.now() - running.kept < Exports::kIdleMax / 4) co_return Result<void>();
+  if (std::exchange(running.has_reader, true) && env_.now() - running.kept < Exports::kIdleMax / 4)
+    co_return Result<void>();
   running.kept = env_.now();
   const std::vector<GroupId> groups = running.groups;
   proto::GroupRequest request;
@@ -100,7 +103,8 @@ Task<Result<proto::ExportPart>> JointExports::part(proto::ExportQuestion questio
   const bool joint =
       question.id == 0 ? held || directory_.partitioned() : exports_.contains(question.id);
   if (!joint) co_return root_.exports.part(question);
-  if (question.id == 0) {
+  const bool is_first = question.id == 0;
+  if (is_first) {
     CO_TRY(id, co_await begin(std::move(held)));
     question = {.id = id, .position = Encoder().u32(0).bytes()};
   }
@@ -109,7 +113,7 @@ Task<Result<proto::ExportPart>> JointExports::part(proto::ExportQuestion questio
   if (!position.ok() || number >= exports_.at(question.id).groups.size())
     co_return fail(Exports::dropped_error());
   const Export running = exports_.at(question.id);
-  CO_TRY_VOID(co_await keep(question.id, number + 1));
+  if (!is_first) CO_TRY_VOID(co_await keep(question.id, number + 1));
   CO_TRY(part, co_await part_of(running.groups[number],
                                 {question.id, question.position.substr(sizeof(number))}));
   if (!part.more) {

@@ -33,7 +33,8 @@ class JointExports {
   struct Export {
     std::vector<GroupId> groups;  // the root group first
     metadata::BeginImport settings;
-    Instant kept;  // when the groups were last told to keep their states
+    Instant kept;             // when the groups were last told to keep their states
+    bool has_reader = false;  // they have been told at least once
   };
 
   Task<Result<FrozenGroups>> freeze_by_locks();

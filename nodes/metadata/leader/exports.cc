@@ -1,12 +1,18 @@
 #include "nodes/metadata/leader/exports.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "core/base/limits.h"
 #include "core/namespace/store/tables.h"
+#include "core/rpc/waits.h"
 
 namespace dogfs::nodes {
 namespace {
 
 constexpr Duration kLookEvery = 10s;
+// A new state keeps its place for this long, while its first part is on the way to the reader.
+constexpr Duration kReaderReturnsWithin = waits::kDiskAnswer;
 
 metadata::BeginImport settings_of(const metadata::SettingsRow& row) {
   return {.cluster = row.settings.cluster,
@@ -49,10 +55,20 @@ metadata::BeginImport Exports::settings() const {
   return settings_of(group_.state().tables().settings());
 }
 
-Result<void> Exports::open(uint64_t id) {
+void Exports::make_room() {
   drop_idle();
   if (views_.size() >= limits::kExportsMax)
     std::erase_if(views_, [](const auto& view) { return view.second.is_read; });
+  if (views_.size() < limits::kExportsMax) return;
+  const auto oldest = std::ranges::min_element(views_, {}, [](const auto& view) {
+    return std::pair(view.second.has_reader, view.second.used);
+  });
+  if (!oldest->second.has_reader && env_.now() - oldest->second.used > kReaderReturnsWithin)
+    views_.erase(oldest);
+}
+
+Result<void> Exports::open(uint64_t id) {
+  make_room();
   if (views_.size() >= limits::kExportsMax && !views_.contains(id))
     return fail(Code::kUnavailable,
                 "{} exports are in progress, which is the limit; try again later", views_.size());
@@ -60,16 +76,22 @@ Result<void> Exports::open(uint64_t id) {
   return {};
 }
 
-Result<void> Exports::keep(uint64_t id) {
+Result<Exports::View*> Exports::use(uint64_t id) {
   const auto view = views_.find(id);
   if (view == views_.end()) return fail(dropped_error());
   view->second.used = env_.now();
+  return &view->second;
+}
+
+Result<void> Exports::keep(uint64_t id) {
+  TRY(view, use(id));
+  view->has_reader = true;
   return {};
 }
 
 Result<metadata::BeginImport> Exports::settings_of_export(uint64_t id) {
-  TRY_VOID(keep(id));
-  return views_.at(id).settings;
+  TRY(view, use(id));
+  return view->settings;
 }
 
 Result<proto::ExportPart> Exports::part(const proto::ExportQuestion& question) {
@@ -78,17 +100,17 @@ Result<proto::ExportPart> Exports::part(const proto::ExportQuestion& question) {
     while (id == 0 || views_.contains(id)) id = env_.random().next();
     TRY_VOID(open(id));
   }
-  TRY_VOID(keep(id));
-  const auto view = views_.find(id);
-  proto::ExportPart part{.id = view->first,
+  TRY(view, use(id));
+  if (!question.position.empty()) view->has_reader = true;
+  proto::ExportPart part{.id = id,
                          .position = question.position,
                          .rows = {},
                          .more = false,
-                         .settings = view->second.settings};
-  auto exported = view->second.snapshot.next_rows(part.position, limits::kExportPieceBytes);
+                         .settings = view->settings};
+  auto exported = view->snapshot.next_rows(part.position, limits::kExportPieceBytes);
   part.rows = std::move(exported.rows);
   part.more = exported.more;
-  view->second.is_read = !part.more;
+  view->is_read = !part.more;
   return part;
 }
 

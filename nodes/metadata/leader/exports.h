@@ -2,7 +2,9 @@
 // Exports: frozen states of the namespace that somebody reads part by part. Each part says where
 // the next begins, so a part may be asked for again. A state that nobody asks of for a minute is
 // dropped, and all are when the server ends: then the reader begins again. A state outlasts the
-// server's leadership (nodes/transport/relay/former_leaders.h). Owned by the metadata node.
+// server's leadership (nodes/transport/relay/former_leaders.h). A lost first answer leaves a state
+// whose id no reader knows, so such a state soon makes room for another. Owned by the metadata
+// node.
 
 #include <cstdint>
 #include <map>
@@ -25,6 +27,7 @@ class Exports {
   Result<proto::ExportPart> part(const proto::ExportQuestion& question);
   // For an export of several groups: freezes the state under this id, and counts it as used.
   Result<void> open(uint64_t id);
+  // The same export has a reader, who will come to this group.
   Result<void> keep(uint64_t id);
   bool holds(uint64_t id) const { return views_.contains(id); }
   static Error dropped_error();
@@ -38,9 +41,12 @@ class Exports {
     metadata::Snapshot snapshot;
     metadata::BeginImport settings;
     Instant used;
-    bool is_read = false;  // it stays for a moment, since the last answer may get lost
+    bool is_read = false;     // it stays for a moment, since the last answer may get lost
+    bool has_reader = false;  // somebody has come back with its id
   };
   void drop_idle();
+  void make_room();
+  Result<View*> use(uint64_t id);
 
   Env& env_;
   MetadataGroup& group_;
