@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/rpc/relay.h"
+#include "sim/run/workloads/error_judge.h"
 #include "sim/run/workloads/trust/intruder.h"
 
 namespace dogfs::sim {
@@ -26,6 +27,15 @@ Task<Result<void>> send_by_relay(rpc::Client& rpc, Address relay, rpc::RelayOrde
   co_return reached_handler(reply);
 }
 
+// A reset connection is no outage for promise P8, since the product's clients repeat their request.
+Task<Result<void>> send_again_after_resets(rpc::Client& rpc, Address relay, rpc::RelayOrder order) {
+  constexpr int kAttemptsMax = 3;
+  for (int attempt = 1;; ++attempt) {
+    auto sent = co_await send_by_relay(rpc, relay, order);
+    if (sent || !kOutageCodes.has(sent.error().code) || attempt == kAttemptsMax) co_return sent;
+  }
+}
+
 // The target server authorizes the request, whichever server relays it.
 Task<> probe_by_relay(Intruder& intruder, AccessAttempt access_attempt,
                       std::shared_ptr<trust::Trust> caller, rpc::Method method) {
@@ -35,10 +45,11 @@ Task<> probe_by_relay(Intruder& intruder, AccessAttempt access_attempt,
   if (!intruder.knows(target, access_attempt.since)) co_return;
   access_attempt.act = fmt::format("{} through {}", rpc::method_name(method), relay.name());
   access_attempt.server = target.name();
+  const auto send = access_attempt.entitled ? send_again_after_resets : send_by_relay;
   (void)co_await intruder.record_attempt(
       std::move(access_attempt),
-      send_by_relay(intruder.rpc_as(std::move(caller)), cluster.address_of(relay),
-                    {.method = method, .target = cluster.advertised_address(target)}));
+      send(intruder.rpc_as(std::move(caller)), cluster.address_of(relay),
+           {.method = method, .target = cluster.advertised_address(target)}));
 }
 
 // A user sends, through a relay, a call that the relaying server may make but the user may not.
