@@ -224,6 +224,7 @@ class Core {
   Progress* progress_of(const Member& member);
   void become_leader();
   void resign(ResignDecision::Reason reason);
+  void hand_over(ResignDecision::Reason reason);
   void tick_leader();
   bool quorum_is_active();
   bool own_disk_moves() const;
@@ -270,7 +271,6 @@ class Core {
   void follow_configuration();
   void advance_membership();
   std::vector<Member> ready_newcomers() const;
-  void hand_over(ResignDecision::Reason reason);
 
   // core_reads.cc
   void on(ReadIndex read);

@@ -37,7 +37,7 @@ void Core::resign(ResignDecision::Reason reason) {
   become_follower(term(), Member());
 }
 
-// The followers still hear this leader, so they would wait for a whole timeout.
+// Resigns, and tells a follower to campaign. Otherwise the followers would wait for their timeout.
 void Core::hand_over(ResignDecision::Reason reason) {
   const auto& followers = leading().followers;
   const auto heir = std::ranges::max_element(followers, {}, [&](const auto& follower) {

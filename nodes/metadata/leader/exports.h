@@ -27,7 +27,7 @@ class Exports {
   Result<proto::ExportPart> part(const proto::ExportQuestion& question);
   // For an export of several groups: freezes the state under this id, and counts it as used.
   Result<void> open(uint64_t id);
-  // The same export has a reader, who will come to this group.
+  // Records that the export has a reader, who will ask this group for its rows later.
   Result<void> keep(uint64_t id);
   bool holds(uint64_t id) const { return views_.contains(id); }
   static Error dropped_error();
