@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 
+#include "sim/check/linearizability.h"
 #include "sim/check/promise/promise.h"
 
 namespace dogfs::sim {
@@ -43,11 +45,33 @@ void check_streaks(const UsabilityRecord& record, PromiseRule& rule,
   }
 }
 
+// P8 gives a copy time for the steps of one pass, and none for beginning again.
+Duration time_for_steps(const UsabilityRecord& record, const Sample& sample,
+                        const std::vector<CopyPass>& copies) {
+  if (sample.kind != "copy" && sample.kind != "s3_other") return {};
+  int steps = 0;
+  for (const CopyPass& pass : copies)
+    if (sample.began <= pass.first_step && pass.last_step <= sample.ended)
+      steps = std::max(steps, pass.steps);
+  return steps * kPromisedRoundTrips * record.at(sample.began).round_trip;
+}
+
 }  // namespace
+
+std::vector<CopyPass> copy_passes(const std::vector<CommittedCommand>& commands) {
+  std::map<metadata::FileHandle, CopyPass> passes;
+  for (const CommittedCommand& committed : commands) {
+    if (!is_early_copy_step(committed) || !committed.when) continue;
+    CopyPass& pass = passes[answer_as<metadata::UploadStarted>(committed)->file];
+    pass = {std::min(pass.first_step, *committed.when), *committed.when, pass.steps + 1};
+  }
+  const auto all = std::views::values(passes);
+  return {all.begin(), all.end()};
+}
 
 Tally check_promised_operations(const UsabilityRecord& record, const std::vector<Sample>& samples,
                                 const std::vector<std::pair<Instant, Instant>>& faults,
-                                Violations& violations) {
+                                Violations& violations, const std::vector<CopyPass>& copies) {
   PromiseRule rule(record);
   uint64_t judged = 0;
   uint64_t judged_by_repeats = 0;
@@ -73,7 +97,9 @@ Tally check_promised_operations(const UsabilityRecord& record, const std::vector
     judged_in_faults += in_fault ? 1 : 0;
     const Duration took = sample.ended - sample.began;
     if (took <= kPromisedTimeMin) continue;
-    if (const Duration limit = rule.time_limit(caller, sample.began, sample.ended); took > limit)
+    const Duration limit = rule.time_limit(caller, sample.began, sample.ended) +
+                           time_for_steps(record, sample, copies);
+    if (took > limit)
       violations.add(
           {.oracle = Oracle::kLiveness, .when = sample.began + limit, .limit = limit_text(limit)},
           "all that it needs was usable, but {} of {}, begun at {} ms, took {} ms", sample.kind,

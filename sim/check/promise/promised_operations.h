@@ -14,11 +14,21 @@
 
 namespace dogfs::sim {
 
+struct CommittedCommand;
+
+// The early steps that one copy has added to one upload. A copy that begins again has a new upload.
+struct CopyPass {
+  Instant first_step = kNever;
+  Instant last_step;
+  int steps = 0;
+};
+std::vector<CopyPass> copy_passes(const std::vector<CommittedCommand>& commands);
+
 // `faults`: from when until when each fault lasted. Reports kLiveness for a late operation, and
 // returns the figures "promise.*".
 Tally check_promised_operations(const UsabilityRecord& record, const std::vector<Sample>& samples,
                                 const std::vector<std::pair<Instant, Instant>>& faults,
-                                Violations& violations);
+                                Violations& violations, const std::vector<CopyPass>& copies = {});
 
 // The shares of the operations that P8 judged, in percent, by the summed figures of any runs.
 struct PromisedShares {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "sim/check/availability.h"
-#include "sim/check/promise/promised_operations.h"
 #include "sim/run/cluster/usability_watch.h"
 
 namespace dogfs::sim {
@@ -119,9 +118,11 @@ void ErrorJudge::judge_outage(std::string_view step, Instant began, const Error&
     judge(step, began, error, {}, needs);
 }
 
-void ErrorJudge::judge_durations(const std::vector<Sample>& operations) {
+void ErrorJudge::judge_durations(const std::vector<Sample>& operations,
+                                 const std::vector<CopyPass>& copies) {
   if (usability_ != nullptr)
-    promised_ = check_promised_operations(usability_->look(), operations, faults_, violations_);
+    promised_ =
+        check_promised_operations(usability_->look(), operations, faults_, violations_, copies);
 }
 
 void ErrorJudge::count(Tally& tally) const {

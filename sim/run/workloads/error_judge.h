@@ -16,6 +16,7 @@
 #include "core/env/task.h"
 #include "sim/check/floors.h"
 #include "sim/check/promise/promise.h"
+#include "sim/check/promise/promised_operations.h"
 #include "sim/check/service/sample.h"
 #include "sim/check/violation.h"
 #include "sim/run/scenario/scenario.h"
@@ -62,7 +63,7 @@ class ErrorJudge {
   // For a client whose model judges all definite answers: judges only outages and lack of space.
   void judge_outage(std::string_view step, Instant began, const Error& error, Needs needs);
   // At the end of the run: judges how long the operations took.
-  void judge_durations(const std::vector<Sample>& operations);
+  void judge_durations(const std::vector<Sample>& operations, const std::vector<CopyPass>& copies);
 
   // Awaits `task`, judges its error, and returns its result.
   template <class Value>

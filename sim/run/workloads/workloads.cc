@@ -117,7 +117,8 @@ void Workloads::find_violations(const RunEvidence& evidence) {
   for (const Entry& entry : entries_) entry.run->find_violations(evidence);
   const Expectation& expect = context_.scenario.expect;
   const std::vector<Sample> all = samples();
-  errors_.judge_durations(all);
+  errors_.judge_durations(all, evidence.commands != nullptr ? copy_passes(*evidence.commands)
+                                                            : std::vector<CopyPass>());
   if (has_stopped_ && cut_short_ == kNever)
     check_operations(all, expect.operations_min, context_.violations);
   if (expect.write_gap_max)

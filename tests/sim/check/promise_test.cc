@@ -179,6 +179,22 @@ TEST_CASE_FIXTURE(ForgedWorld, "a promised operation ends within T and the time 
   check_sole_report(violations, Oracle::kLiveness, "put of client-1, begun at 5000 ms, took 9601");
 }
 
+TEST_CASE_FIXTURE(ForgedWorld, "a copy has time for its steps, and none for beginning again") {
+  sound.round_trip = 100ms;
+  record.note(Instant(1ms), sound);
+  const std::vector<CopyPass> passes{
+      {Instant(6s), Instant(7s), 2}, {Instant(8s), Instant(9s), 3}, {Instant(4s), Instant(9s), 50}};
+  const auto is_late = [&](std::string_view kind, Duration took) {
+    Violations violations;
+    check_promised_operations(record, {{"client-1", kind, Instant(5s), Instant(5s + took)}}, {},
+                              violations, passes);
+    return !violations.empty();
+  };
+  CHECK_FALSE(is_late("copy", 14400ms));
+  CHECK(is_late("copy", 14401ms));
+  CHECK(is_late("put", 9601ms));
+}
+
 TEST_CASE_FIXTURE(ForgedWorld, "links busy in turn add up, and links busy at once do not") {
   record.note(Instant(1ms), sound);
   record.note_busy_link(1, Instant(12s), 2s);
