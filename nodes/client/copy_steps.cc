@@ -1,9 +1,11 @@
 #include "nodes/client/copy_steps.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <variant>
 
+#include "core/base/limits.h"
 #include "core/base/outcome.h"
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/queries.h"
@@ -14,6 +16,8 @@ namespace {
 // Blocks per step of a copy. Across groups, their rows and the file's must fit in one log entry.
 constexpr uint32_t kCopyStepBlocks = 256;
 constexpr int kCopyBeginningsMax = 8;
+// The steps of one copy may share or release this many blocks.
+constexpr size_t kCopyWorkMax = kCopyBeginningsMax * limits::kFileBlocksMax;
 
 std::optional<metadata::CopySteps>* steps_of(metadata::Operation& operation) {
   if (auto* copy = std::get_if<metadata::Copy>(&operation)) return &copy->steps;
@@ -26,7 +30,9 @@ Task<Result<Session::At<metadata::Reply>>> take_copy_steps(LeaseParts leases, Se
                                                            uint32_t blocks) {
   metadata::CopySteps& steps = steps_of(operation)->emplace(metadata::CopySteps{.blocks = blocks});
   std::optional<Lease> lease;
-  for (int beginnings = 0; beginnings <= kCopyBeginningsMax;) {
+  int beginnings = 0;
+  for (size_t work = 0; beginnings <= kCopyBeginningsMax && work < kCopyWorkMax;
+       work += std::min<size_t>(blocks, limits::kSharedPerEntry)) {
     auto answer = co_await session.execute(operation);
     const auto* more = answer ? std::get_if<metadata::UploadStarted>(&answer->value) : nullptr;
     if (more != nullptr && steps.upload == more->file) continue;
@@ -34,7 +40,7 @@ Task<Result<Session::At<metadata::Reply>>> take_copy_steps(LeaseParts leases, Se
     if (lease && !answer && !is_transient(answer.error())) co_await lease->abandon();
     if (lease) lease->hand_over();
     if (more == nullptr) co_return answer;
-    // The cluster restarts the copy if the source file has changed, or the lease was lost.
+    // The cluster restarts the copy if the source file was replaced, or the lease was lost.
     ++beginnings;
     steps.upload = more->file;
     lease.emplace(leases, more->file, more->epoch).keep();

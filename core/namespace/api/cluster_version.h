@@ -154,6 +154,8 @@ inline constexpr uint32_t kFollowersVersion = 20;
 inline constexpr uint32_t kEncryptedCreationVersion = 20;
 // From this version on, leases are granted in batches, and a recall spares a holder's other leases.
 inline constexpr uint32_t kLeaseBatchesVersion = 20;
+// From this version on, a copy in steps follows the changes of its source, and keeps its progress.
+inline constexpr uint32_t kFollowingCopiesVersion = 20;
 
 // The newest that this build understands.
 uint32_t newest_cluster_version();

@@ -1,6 +1,8 @@
 #include "core/namespace/rules/blocks/block_copy.h"
 
 #include <algorithm>
+#include <map>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -12,17 +14,47 @@
 #include "core/namespace/rules/posix/spans.h"
 #include "core/namespace/rules/tree/admission.h"
 #include "core/namespace/rules/tree/pins.h"
+#include "core/namespace/store/access/features.h"
 #include "core/namespace/store/access/id_allocation.h"
 
 namespace dogfs::metadata {
 namespace {
 
-// Whether `first` is a prefix of `all`. Ignores file offsets, which inline bytes may shift.
-bool begins_with(const std::vector<Extent>& all, const std::vector<Extent>& first) {
-  const auto same_bytes = [](const Extent& a, const Extent& b) {
-    return a.block == b.block && a.block_offset == b.block_offset && a.length == b.length;
-  };
-  return std::ranges::mismatch(all, first, same_bytes).in2 == first.end();
+// A write into the middle of an extent replaces it by three. A step does that work on top of its
+// own.
+constexpr size_t kWorkPerLostExtent = 4;
+// Across groups, the rows of a step's blocks must fit in one log entry.
+constexpr size_t kCatchUpWorkMax = 256;
+
+// Identifies an extent without its file offset, which other changes of the file may shift.
+std::tuple<BlockId, uint64_t, uint64_t> block_range_of(const Extent& extent) {
+  return {extent.block, extent.block_offset, extent.length};
+}
+
+// Returns `all` without the extents of `others`, in order. An extent may occur several times.
+std::vector<Extent> without(const std::vector<Extent>& all, const std::vector<Extent>& others) {
+  const auto [rest, other] = std::ranges::mismatch(all, others, {}, block_range_of, block_range_of);
+  std::map<decltype(block_range_of({})), size_t> times;
+  for (const Extent& extent : std::ranges::subrange(other, others.end()))
+    ++times[block_range_of(extent)];
+  std::vector<Extent> left;
+  for (const Extent& extent : std::ranges::subrange(rest, all.end())) {
+    const auto found = times.find(block_range_of(extent));
+    if (found == times.end())
+      left.push_back(extent);
+    else if (--found->second == 0)
+      times.erase(found);
+  }
+  return left;
+}
+
+bool is_worth_keeping(const Tables& tables, const std::vector<Extent>& upload,
+                      const std::vector<Extent>& source) {
+  if (!has_cluster_version(tables, kFollowingCopiesVersion))
+    return std::ranges::mismatch(source, upload, {}, block_range_of, block_range_of).in2 ==
+           upload.end();
+  const size_t lost = without(upload, source).size();
+  return lost < upload.size() && lost < source.size();
 }
 
 // A copy takes the target policy of a running conversion, which may have passed its name already.
@@ -49,38 +81,53 @@ Result<> check_shared_at_once(size_t blocks) {
 
 BlockCopy::BlockCopy(Tables& tables, const EntryContext& entry, FileHandle source,
                      const FileRow& row, const std::optional<CopySteps>& steps)
-    : tables_(tables), entry_(entry), source_(source), row_(row), end_(row.extents.size()) {
+    : tables_(tables), entry_(entry), source_(source), row_(row), shared_(row.extents) {
   if (!steps) return;
-  const auto upload = steps->upload ? tables.file(*steps->upload) : std::nullopt;
+  auto upload = steps->upload ? tables.file(*steps->upload) : std::nullopt;
   if (upload && upload->lease() == LeaseKind::kCopy && upload->client == entry.client) {
-    const bool fits = begins_with(row.extents, upload->extents);
-    (fits ? upload_ : outdated_) = steps->upload;
-    if (fits) begin_ = upload->extents.size();
+    (is_worth_keeping(tables, upload->extents, row.extents) ? upload_ : outdated_) = steps->upload;
+    if (upload_) kept_ = std::move(upload->extents);
   }
-  end_ = std::min(end_, begin_ + std::clamp<size_t>(steps->blocks, 1, limits::kSharedPerEntry));
+  released_ = without(kept_, row.extents);
+  shared_ = without(row.extents, kept_);
+  const size_t asked = std::clamp<size_t>(steps->blocks, 1, limits::kSharedPerEntry);
+  const size_t work =
+      std::min(asked + kWorkPerLostExtent * released_.size(), std::max(asked, kCatchUpWorkMax));
+  is_last_step_ = released_.size() + shared_.size() <= work;
+  // Releases come first, so the upload never has more extents than a file may have.
+  released_.resize(std::min(released_.size(), work));
+  shared_.resize(std::min(shared_.size(), work - released_.size()));
+  kept_ = without(kept_, released_);
 }
 
 FileHandle BlockCopy::share(InodeId home, std::string_view name, const FileRow& copy) {
   if (outdated_) drop_file(tables_, entry_, slot_of(outdated_->home), *outdated_);
   const FileHandle file = upload_ ? *upload_ : allocate_file(tables_, home, name);
-  for (size_t i = begin_; i < end_; ++i) share_block(tables_, row_.extents[i].block, source_, file);
-  for (size_t i = begin_; i < end_; ++i) {
-    note_packed(tables_, file, copy, row_.extents[i].block, true);
-    note_copied(tables_, source_, row_.extents[i].block);
+  for (const Extent& extent : shared_) share_block(tables_, extent.block, source_, file);
+  for (const Extent& extent : shared_) {
+    note_packed(tables_, file, copy, extent.block, true);
+    note_copied(tables_, source_, extent.block);
   }
+  if (released_.empty()) return file;
+  release_extents(tables_, entry_, file.file, released_, ReferredBlocks(copy.extents),
+                  Waste::kRemoved);
+  for (const Extent& extent : released_) note_packed(tables_, file, copy, extent.block);
   return file;
 }
 
 Response BlockCopy::take_step(InodeId home, std::string_view name) {
   if (!upload_ && !can_add_lease(tables_, LeaseKind::kCopy))
     return fail(Code::kUnavailable, "too many files are being written or held; try again later");
-  const FileRow upload{
-      .state = FileState::kUpload,
-      .policy = row_.policy,
-      .modified = entry_.wall,
-      .client = entry_.client,
-      .epoch = kCopyEpoch,
-      .extents = {row_.extents.begin(), row_.extents.begin() + static_cast<ptrdiff_t>(end_)}};
+  FileRow upload{.state = FileState::kUpload,
+                 .policy = row_.policy,
+                 .modified = entry_.wall,
+                 .client = entry_.client,
+                 .epoch = kCopyEpoch,
+                 .extents = kept_};
+  // The upload only holds the blocks, so their order does not matter.
+  upload.extents.insert(upload.extents.end(), shared_.begin(), shared_.end());
+  for (uint64_t offset = 0; Extent & extent : upload.extents)
+    extent.file_offset = std::exchange(offset, offset + extent.length);
   const FileHandle file = share(home, name, upload);
   tables_.put(file, upload);
   return UploadStarted{.file = file, .epoch = upload.epoch, .policy = upload.policy};

@@ -3,14 +3,18 @@
 //
 // A copy of many blocks takes several entries. Each makes all checks of the copy, and adds the next
 // blocks to an upload, which no reader sees and which ends with its lease. The entry that adds the
-// last blocks links the file, with everything else as the source has it at that moment. An upload
-// counts only while its extents are the first extents of the source. Otherwise the copy begins
-// again. So the result is always that of a copy by one entry.
+// last blocks links the file, with everything else as the source has it at that moment. So the
+// result is always that of a copy by one entry.
+//
+// Writers and the rewriter may change the source between two steps. Each step therefore compares
+// the upload with the source: it releases the extents that the source has lost, and then shares
+// those that the upload lacks. The copy begins again only if the upload is of little use.
 
 #include <cstddef>
 #include <optional>
 #include <span>
 #include <string_view>
+#include <vector>
 
 #include "core/namespace/api/commands.h"
 #include "core/namespace/rules/entry_context.h"
@@ -28,7 +32,7 @@ class BlockCopy {
             const std::optional<CopySteps>& steps);
 
   // Whether this entry can share all blocks that are left.
-  bool is_last_step() const { return end_ == row_.extents.size(); }
+  bool is_last_step() const { return is_last_step_; }
 
   // Shares the next blocks with an upload for the name `name` in `home`; call it unless
   // is_last_step(). Answers UploadStarted, or kUnavailable if there are too many uploads.
@@ -42,8 +46,8 @@ class BlockCopy {
 
   // The extents that this step shares; none if they exceed limits::kSharedPerEntry.
   std::span<const Extent> extents() const {
-    if (end_ - begin_ > limits::kSharedPerEntry) return {};
-    return std::span(row_.extents).subspan(begin_, end_ - begin_);
+    if (shared_.size() > limits::kSharedPerEntry) return {};
+    return shared_;
   }
 
  private:
@@ -55,8 +59,10 @@ class BlockCopy {
   const FileRow& row_;
   std::optional<FileHandle> upload_;    // holds the extents that earlier steps copied
   std::optional<FileHandle> outdated_;  // an upload to discard, because the source has changed
-  size_t begin_ = 0;                    // this entry shares the extents from begin_ to end_
-  size_t end_ = 0;
+  std::vector<Extent> kept_;            // the upload's extents that remain after this entry
+  std::vector<Extent> released_;        // by this entry
+  std::vector<Extent> shared_;          // by this entry
+  bool is_last_step_ = true;
 };
 
 }  // namespace dogfs::metadata

@@ -5,8 +5,13 @@
 #include <variant>
 #include <vector>
 
+#include <rapidcheck.h>
+
+#include "core/base/random.h"
+#include "core/namespace/api/cluster_version.h"
 #include "core/namespace/rules/invariants.h"
 #include "core/namespace/store/tables.h"
+#include "sim/mutants/mutation.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
 #include "tests/core/namespace/groups/groups_fixture.h"
@@ -19,7 +24,9 @@ namespace {
 // Copies the file /f in several log entries, one for each of its three blocks.
 class SteppedCopy {
  public:
-  SteppedCopy() { REQUIRE(fs.put("/f", {10, 20, 30})); }
+  explicit SteppedCopy(uint32_t version = kLatestClusterVersion) : fs(6, "rs-4-2", version) {
+    REQUIRE(fs.put("/f", {10, 20, 30}));
+  }
 
   // Runs one step of the copy. Returns "more", or the copy's outcome.
   std::string step() {
@@ -32,6 +39,29 @@ class SteppedCopy {
   }
   void take_early_steps(int count) {
     for (int i = 0; i < count; ++i) REQUIRE_EQ(step(), "more");
+  }
+  // Gives the source another first block, and leaves its other blocks as they are.
+  void prepend(uint64_t length) {
+    REQUIRE(fs.put("/front", {length}));
+    REQUIRE(fs.ask(Concatenate{.path = "/front", .sources = {"/f"}}));
+    REQUIRE(fs.move("/front", "/f"));
+  }
+  void replace_end(uint64_t cut, const std::vector<uint64_t>& lengths) {
+    REQUIRE(fs.ask(Truncate{"/f", fs.machine.stat("/f")->length - cut}));
+    REQUIRE(fs.put("/end", lengths));
+    REQUIRE(fs.ask(Concatenate{.path = "/f", .sources = {"/end"}}));
+  }
+  std::vector<Extent> extents_of(const std::string& name) const {
+    const Tables& tables = fs.machine.tables();
+    return tables.file(tables.dentry(kRootDirectory, name)->file())->extents;
+  }
+  // The copy equals its source, and nothing else keeps a block.
+  bool is_exact_and_leaks_nothing() {
+    const bool is_exact = extents_of("copy") == extents_of("f");
+    REQUIRE(fs.remove("/f"));
+    REQUIRE(fs.remove("/copy"));
+    while (fs.machine.removal_pending()) REQUIRE(fs.lead(RemoveStep{.limit = 10}));
+    return is_exact && check_invariants(fs.machine) && fs.machine.counters().blocks == 0;
   }
 
   ClusterFixture fs;
@@ -53,16 +83,65 @@ TEST_CASE("a copy in steps begins again when its source or its lease is gone") {
   SteppedCopy it;
   it.take_early_steps(2);
   SUBCASE("replaced") { REQUIRE(it.fs.put("/f", {10, 20, 40})); }
-  SUBCASE("cut and continued") {
-    REQUIRE(it.fs.ask(Truncate{"/f", 25}));
-    REQUIRE(it.fs.put("/end", {45}));
-    REQUIRE(it.fs.ask(Concatenate{.path = "/f", .sources = {"/end"}}));
-  }
   SUBCASE("expired") { REQUIRE(it.fs.lead(ExpireLease{it.upload.file, it.upload.epoch})); }
   it.take_early_steps(2);
   CHECK_EQ(it.step(), "ok");
   CHECK_EQ(it.fs.machine.stat("/copy")->length, it.fs.machine.stat("/f")->length);
   CHECK_EQ(it.fs.machine.counters().uploads, 0);
+}
+
+TEST_CASE("below cluster version 20 a copy in steps begins again when its source changes") {
+  SteppedCopy it(kFollowingCopiesVersion - 1);
+  it.take_early_steps(2);
+  const FileHandle first = it.upload.file;
+  it.replace_end(35, {45});
+  it.take_early_steps(2);
+  CHECK((it.upload.file != first));
+  CHECK_EQ(it.step(), "ok");
+  CHECK(it.is_exact_and_leaks_nothing());
+}
+
+// Whether a copy ends within one pass although the front of its source changes after every step.
+bool keeps_its_progress() {
+  SteppedCopy it;
+  it.replace_end(0, std::vector<uint64_t>(20, 200));
+  it.copy.steps->blocks = 2;
+  for (int steps = 0; steps < 23; ++steps) {
+    if (it.step() == "ok") return it.is_exact_and_leaks_nothing();
+    it.prepend(200);
+  }
+  return false;
+}
+
+TEST_CASE("a copy in steps keeps its progress while its source changes") {
+  CHECK(keeps_its_progress());
+#ifdef DOGFS_MUTANTS
+  mutation::plant("M9215");
+  CHECK_FALSE(keeps_its_progress());
+  mutation::plant("");
+#endif
+}
+
+TEST_CASE("a copy in steps is exact whatever happens to its source between the steps") {
+  CHECK(rc::check([] {
+    Random random(*rc::gen::arbitrary<uint64_t>());
+    SteppedCopy it;
+    it.replace_end(0, std::vector<uint64_t>(random.between(1, 12), 200));
+    it.copy.steps->blocks = static_cast<uint32_t>(random.between(1, 3));
+    for (int changes = 0; it.step() == "more"; ++changes) {
+      RC_ASSERT(changes < 100);
+      if (changes > 8) continue;
+      const uint64_t length = it.fs.machine.stat("/f")->length;
+      if (random.chance(1, 3)) it.prepend(200);
+      if (random.chance(1, 2)) it.replace_end(random.below(length), {200, 300});
+      if (!random.chance(1, 4)) continue;
+      // The source then has each of its blocks twice.
+      REQUIRE(it.fs.ask(Copy{.from = "/f", .to = "/twin"}));
+      if (length < 2000) REQUIRE(it.fs.ask(Concatenate{.path = "/f", .sources = {"/twin"}}));
+      if (length >= 2000) REQUIRE(it.fs.remove("/twin"));
+    }
+    RC_ASSERT(it.is_exact_and_leaks_nothing());
+  }));
 }
 
 TEST_CASE("the last step of a copy is refused as a small copy would be") {
@@ -187,6 +266,27 @@ TEST_CASE("an object of more blocks than an entry shares moves to another group 
   CHECK_LT(fs.lock_rounds - rounds, 64);
   CHECK_EQ(std::get<Attributes>(fs.read(StatQuery{"/b/" + to.key}).value()).length, kBlocks);
   CHECK_FALSE(fs.read(StatQuery{"/b/" + from.key}));
+  fs.check();
+}
+
+TEST_CASE("a copy to another group releases hundreds of lost blocks in steps of few rounds") {
+  constexpr uint64_t kBlocks = limits::kSharedPerEntry + 8;
+  GroupsFixture fs;
+  const GroupId other = fs.split(kRootGroup);
+  REQUIRE(fs.ask(MakeDirectory{.path = "/b"}));
+  Copy copy{.from = "/b/" + key_in_group(fs, kRootGroup),
+            .to = "/b/" + key_in_group(fs, other),
+            .steps = CopySteps{.blocks = 256}};
+  put_many_blocks(fs, copy.from, kBlocks);
+  for (int step = 0; step < 3; ++step)
+    copy.steps->upload = std::get<UploadStarted>(fs.ask(copy).value()).file;
+  REQUIRE(fs.ask(Truncate{copy.from, 450}));
+  const uint64_t rounds = fs.lock_rounds;
+  CHECK((std::get<UploadStarted>(fs.ask(copy).value()).file == copy.steps->upload));
+  fs.check();
+  REQUIRE(fs.ask(copy));
+  CHECK_LT(fs.lock_rounds - rounds, 32);
+  CHECK_EQ(std::get<Attributes>(fs.read(StatQuery{copy.to}).value()).length, 450);
   fs.check();
 }
 
