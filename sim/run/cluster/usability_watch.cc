@@ -1,6 +1,7 @@
 #include "sim/run/cluster/usability_watch.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "core/namespace/api/cluster_version.h"
 #include "core/namespace/api/stand_ins.h"
@@ -251,12 +252,15 @@ void UsabilityWatch::find_voters() {
   uint64_t terms = 0;
   for (const auto& [id, group] : raft_.groups()) terms += group.leader_term.value;
   const bool has_new_leader = std::exchange(terms_, terms) != terms && !now_.is_forming;
-  now_.changes_groups =
-      std::exchange(groups_, raft_.groups().size()) != raft_.groups().size() ||
-      (now_.voters != before && !now_.is_forming) || has_new_leader ||
-      std::ranges::any_of(raft_.groups(), [this](const auto& entry) {
-        return !entry.second.led_at || cluster_.now() - *entry.second.led_at > kLeaderStepsWithin;
-      });
+  // An election is due from the moment at which the leader stops.
+  const auto lacks_leader = [this](const RaftWatch::Group& group) {
+    return !group.led_at || cluster_.now() - *group.led_at > kLeaderStepsWithin ||
+           (group.leader &&
+            now_.of(record_.id_of(*group.leader)).any_of({Hindrance::kDown, Hindrance::kPaused}));
+  };
+  now_.changes_groups = std::exchange(groups_, raft_.groups().size()) != raft_.groups().size() ||
+                        (now_.voters != before && !now_.is_forming) || has_new_leader ||
+                        std::ranges::any_of(raft_.groups() | std::views::values, lacks_leader);
 }
 
 }  // namespace dogfs::sim
