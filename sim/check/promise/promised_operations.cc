@@ -45,26 +45,33 @@ void check_streaks(const UsabilityRecord& record, PromiseRule& rule,
   }
 }
 
-// P8 gives a copy time for the steps of one pass, and none for beginning again.
-Duration time_for_steps(const UsabilityRecord& record, const Sample& sample,
-                        const std::vector<CopyPass>& copies) {
-  if (sample.kind != "copy" && sample.kind != "s3_other") return {};
-  int steps = 0;
-  for (const CopyPass& pass : copies)
-    if (sample.began <= pass.first_step && pass.last_step <= sample.ended)
-      steps = std::max(steps, pass.steps);
-  return steps * kPromisedRoundTrips * record.at(sample.began).round_trip;
+using Span = std::pair<Instant, Instant>;
+
+// The span that P8 limits. That is the whole operation, or the longest wait of a copy for a step.
+// Only the steps of one pass count, so a copy gets no time for beginning again.
+Span longest_wait(const Sample& sample, const std::vector<CopyPass>& copies) {
+  const auto is_shorter = [](const Span& a, const Span& b) {
+    return a.second - a.first < b.second - b.first;
+  };
+  Span wait{sample.began, sample.ended};
+  if (sample.kind != "copy" && sample.kind != "s3_other") return wait;
+  for (const CopyPass& pass : copies) {
+    if (pass.front() < sample.began || sample.ended < pass.back()) continue;
+    Span longest{pass.back(), sample.ended};
+    for (Instant before = sample.began; const Instant step : pass)
+      longest = std::max(longest, Span(std::exchange(before, step), step), is_shorter);
+    wait = std::min(wait, longest, is_shorter);
+  }
+  return wait;
 }
 
 }  // namespace
 
 std::vector<CopyPass> copy_passes(const std::vector<CommittedCommand>& commands) {
   std::map<metadata::FileHandle, CopyPass> passes;
-  for (const CommittedCommand& committed : commands) {
-    if (!is_early_copy_step(committed) || !committed.when) continue;
-    CopyPass& pass = passes[answer_as<metadata::UploadStarted>(committed)->file];
-    pass = {std::min(pass.first_step, *committed.when), *committed.when, pass.steps + 1};
-  }
+  for (const CommittedCommand& committed : commands)
+    if (is_early_copy_step(committed) && committed.when)
+      passes[answer_as<metadata::UploadStarted>(committed)->file].push_back(*committed.when);
   const auto all = std::views::values(passes);
   return {all.begin(), all.end()};
 }
@@ -95,15 +102,14 @@ Tally check_promised_operations(const UsabilityRecord& record, const std::vector
     ++judged;
     judged_by_repeats += promise.needs_repeats ? 1 : 0;
     judged_in_faults += in_fault ? 1 : 0;
-    const Duration took = sample.ended - sample.began;
-    if (took <= kPromisedTimeMin) continue;
-    const Duration limit = rule.time_limit(caller, sample.began, sample.ended) +
-                           time_for_steps(record, sample, copies);
-    if (took > limit)
+    if (sample.ended - sample.began <= kPromisedTimeMin) continue;
+    const auto [began, ended] = longest_wait(sample, copies);
+    if (const Duration limit = rule.time_limit(caller, began, ended); ended - began > limit)
       violations.add(
-          {.oracle = Oracle::kLiveness, .when = sample.began + limit, .limit = limit_text(limit)},
+          {.oracle = Oracle::kLiveness, .when = began + limit, .limit = limit_text(limit)},
           "all that it needs was usable, but {} of {}, begun at {} ms, took {} ms", sample.kind,
-          sample.client, to_ms(sample.began.time_since_epoch()), to_ms(took));
+          sample.client, to_ms(sample.began.time_since_epoch()),
+          to_ms(sample.ended - sample.began));
   }
   check_streaks(record, rule, std::move(repeatable), violations);
   Tally figures{{"promise.operations", samples.size()},

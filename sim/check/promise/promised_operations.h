@@ -16,12 +16,8 @@ namespace dogfs::sim {
 
 struct CommittedCommand;
 
-// The early steps that one copy has added to one upload. A copy that begins again has a new upload.
-struct CopyPass {
-  Instant first_step = kNever;
-  Instant last_step;
-  int steps = 0;
-};
+// The times of the early steps of one copy. A copy that begins again makes another pass.
+using CopyPass = std::vector<Instant>;
 std::vector<CopyPass> copy_passes(const std::vector<CommittedCommand>& commands);
 
 // `faults`: from when until when each fault lasted. Reports kLiveness for a late operation, and

@@ -182,17 +182,21 @@ TEST_CASE_FIXTURE(ForgedWorld, "a promised operation ends within T and the time 
 TEST_CASE_FIXTURE(ForgedWorld, "a copy has time for its steps, and none for beginning again") {
   sound.round_trip = 100ms;
   record.note(Instant(1ms), sound);
-  const std::vector<CopyPass> passes{
-      {Instant(6s), Instant(7s), 2}, {Instant(8s), Instant(9s), 3}, {Instant(4s), Instant(9s), 50}};
+  // The copy begins again between 7 s and 13 s. The last pass belongs to an earlier copy.
+  std::vector<CopyPass> passes{{Instant(6s), Instant(7s)},
+                               {Instant(13s), Instant(20s)},
+                               {Instant(4s), Instant(12s), Instant(20s), Instant(28s)}};
   const auto is_late = [&](std::string_view kind, Duration took) {
     Violations violations;
     check_promised_operations(record, {{"client-1", kind, Instant(5s), Instant(5s + took)}}, {},
                               violations, passes);
     return !violations.empty();
   };
-  CHECK_FALSE(is_late("copy", 14400ms));
-  CHECK(is_late("copy", 14401ms));
-  CHECK(is_late("put", 9601ms));
+  CHECK_FALSE(is_late("copy", 24600ms));
+  CHECK(is_late("copy", 24601ms));
+  CHECK(is_late("put", 16s));
+  passes[1] = {Instant(15s), Instant(20s)};
+  CHECK(is_late("copy", 16s));
 }
 
 TEST_CASE_FIXTURE(ForgedWorld, "links busy in turn add up, and links busy at once do not") {
