@@ -31,6 +31,10 @@ std::tuple<BlockId, uint64_t, uint64_t> block_range_of(const Extent& extent) {
   return {extent.block, extent.block_offset, extent.length};
 }
 
+bool begins_with(const std::vector<Extent>& all, const std::vector<Extent>& first) {
+  return std::ranges::mismatch(all, first, {}, block_range_of, block_range_of).in2 == first.end();
+}
+
 // Returns `all` without the extents of `others`, in order. An extent may occur several times.
 std::vector<Extent> without(const std::vector<Extent>& all, const std::vector<Extent>& others) {
   const auto [rest, other] = std::ranges::mismatch(all, others, {}, block_range_of, block_range_of);
@@ -46,15 +50,6 @@ std::vector<Extent> without(const std::vector<Extent>& all, const std::vector<Ex
       times.erase(found);
   }
   return left;
-}
-
-bool is_worth_keeping(const Tables& tables, const std::vector<Extent>& upload,
-                      const std::vector<Extent>& source) {
-  if (!has_cluster_version(tables, kFollowingCopiesVersion))
-    return std::ranges::mismatch(source, upload, {}, block_range_of, block_range_of).in2 ==
-           upload.end();
-  const size_t lost = without(upload, source).size();
-  return lost < upload.size() && lost < source.size();
 }
 
 // A copy takes the target policy of a running conversion, which may have passed its name already.
@@ -83,16 +78,20 @@ BlockCopy::BlockCopy(Tables& tables, const EntryContext& entry, FileHandle sourc
                      const FileRow& row, const std::optional<CopySteps>& steps)
     : tables_(tables), entry_(entry), source_(source), row_(row), shared_(row.extents) {
   if (!steps) return;
+  size_t lost = 0;
   auto upload = steps->upload ? tables.file(*steps->upload) : std::nullopt;
   if (upload && upload->lease() == LeaseKind::kCopy && upload->client == entry.client) {
-    (is_worth_keeping(tables, upload->extents, row.extents) ? upload_ : outdated_) = steps->upload;
-    if (upload_) kept_ = std::move(upload->extents);
+    const bool follows = has_cluster_version(tables, kFollowingCopiesVersion);
+    if (follows) lost = without(upload->extents, row.extents).size();
+    const bool is_useful = follows ? lost < std::min(upload->extents.size(), row.extents.size())
+                                   : begins_with(row.extents, upload->extents);
+    (is_useful ? upload_ : outdated_) = steps->upload;
+    if (is_useful) kept_ = std::move(upload->extents);
   }
   released_ = without(kept_, row.extents);
   shared_ = without(row.extents, kept_);
   const size_t asked = std::clamp<size_t>(steps->blocks, 1, limits::kSharedPerEntry);
-  const size_t work =
-      std::min(asked + kWorkPerLostExtent * released_.size(), std::max(asked, kCatchUpWorkMax));
+  const size_t work = std::min(asked + kWorkPerLostExtent * lost, std::max(asked, kCatchUpWorkMax));
   is_last_step_ = released_.size() + shared_.size() <= work;
   // Releases come first, so the upload never has more extents than a file may have.
   released_.resize(std::min(released_.size(), work));

@@ -82,9 +82,12 @@ TEST_CASE("a copy in steps replaces its target by the last step") {
 TEST_CASE("a copy in steps begins again when its source or its lease is gone") {
   SteppedCopy it;
   it.take_early_steps(2);
-  SUBCASE("replaced") { REQUIRE(it.fs.put("/f", {10, 20, 40})); }
+  const FileHandle first = it.upload.file;
+  // The step that finds two extents lost shares nine.
+  SUBCASE("replaced") { REQUIRE(it.fs.put("/f", std::vector<uint64_t>(11, 10))); }
   SUBCASE("expired") { REQUIRE(it.fs.lead(ExpireLease{it.upload.file, it.upload.epoch})); }
   it.take_early_steps(2);
+  CHECK((it.upload.file != first));
   CHECK_EQ(it.step(), "ok");
   CHECK_EQ(it.fs.machine.stat("/copy")->length, it.fs.machine.stat("/f")->length);
   CHECK_EQ(it.fs.machine.counters().uploads, 0);
