@@ -86,7 +86,7 @@ bool PathRetries::begin_retry(uint32_t thread, NodeNumber node) {
   if (const auto known = retries_.find(thread);
       known != retries_.end() && parts_.env.now() < known->second.until) {
     const Retry& retry = known->second;
-    if (retry.stale == node) return false;
+    if (retry.stale == node && !(retry.is_over && retry.has_stale_survived)) return false;
     if (!retry.is_over && (retry.ancestors.contains(node) || retry.found.contains(node)))
       return false;
   }
@@ -190,10 +190,13 @@ Task<MountResult<InodePointer>> PathRetries::end_lookup(Lookup lookup,
         suspect_retry(lookup, co_await parts_.kernel.call_of(lookup.thread));
       co_return refuse(ESTALE);
     }
-    if (lookup.thread != 0)
-      add(lookup.thread, lookup.name.first).moved = lookup.name;
-    else
+    if (lookup.thread == 0) {
       is_first_for_hidden_threads(lookup.name);
+      co_return refuse(ESTALE);
+    }
+    Retry& retry = add(lookup.thread, lookup.name.first);
+    retry.moved = lookup.name;
+    retry.has_stale_survived = true;
     co_return refuse(ESTALE);
   }
   if (is_retrying(lookup.thread)) co_await follow(std::move(lookup), *found);
@@ -336,6 +339,7 @@ Task<> PathRetries::follow(Lookup lookup, InodePointer inode) {
   Retry* retry = retry_of(lookup.thread);
   if (retry == nullptr) co_return;
   if (retry->found.size() < kLookupsPerRetryMax) retry->found.insert(node);
+  retry->has_stale_survived |= retry->stale == node || retry->stale == lookup.name.first;
   retry->has_passed_moved |= retry->moved == lookup.name;
   retry->latest = lookup.name;
   retry->reached = node;

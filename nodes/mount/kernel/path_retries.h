@@ -58,6 +58,8 @@ class PathRetries {
     Instant begun;
     Instant until;
     NodeNumber stale = 0;  // the node of the request that got ESTALE
+    // `stale` outlived that answer, so its later removal is news to the thread's later calls.
+    bool has_stale_survived = false;
     bool is_open = false;  // the system call is known to be an open
     NodeNumber opens = 0;  // the file that the retry may open without a further lookup
     std::set<NodeNumber> ancestors = {};  // of `stale`

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "nodes/client/client.h"
+#include "sim/mutants/mutation.h"
 #include "sim/run/workloads/mounts/kernel.h"
 
 #include "tests/nodes/local_cluster.h"
@@ -160,6 +161,33 @@ TEST_CASE("a path from a removed directory is missing, also after the kernel has
     const auto opened = co_await own.open(tree, "file", {1, {.reads = true}});
     CHECK_EQ(opened ? 0 : opened.error(), ENOENT);
   });
+}
+
+// Whether a thread that has lost a rename into a directory follows that directory's replacement.
+bool follows_replaced_directory() {
+  bool follows = false;
+  run_beside_rival({}, [&](Env&, Kernel& own, Kernel& rival) -> Task<> {
+    CHECK(co_await own.make_directory(own.root(), "done", 1));
+    CHECK(co_await own.make(own.root(), "job", {.mode = 0644}));
+    CHECK(co_await rival.rename_path(rival.root(), "job", "done/job", 1));
+    CHECK_FALSE(co_await own.rename_path(own.root(), "job", "done/job", 1));
+    CHECK_FALSE(co_await own.look_up(own.root(), "other", 1));
+    CHECK(co_await own.look_up(own.root(), "done/job", 1));
+    CHECK(co_await rival.remove_path(rival.root(), "done/job", false, 1));
+    CHECK(co_await rival.remove_path(rival.root(), "done", true, 1));
+    CHECK(co_await rival.make_directory(rival.root(), "done", 1));
+    follows = (co_await own.make_directory(own.root(), "done/new", 1)).has_value();
+  });
+  return follows;
+}
+
+TEST_CASE("a call gets its retry although the thread's last retry began in the same directory") {
+  CHECK(follows_replaced_directory());
+#ifdef DOGFS_MUTANTS
+  mutation::plant("M9217");
+  CHECK_FALSE(follows_replaced_directory());
+  mutation::plant("");
+#endif
 }
 
 // The requests of two threads, in the order of Linux: a revalidation needs no lock.
