@@ -20,8 +20,8 @@
 namespace dogfs::metadata {
 namespace {
 
-// A write into the middle of an extent replaces it by three. A step does that work on top of its
-// own.
+// A step's work is the number of extents that it releases or shares. A write into the middle of an
+// extent costs one release and three shares, which the step adds to the work that it was asked for.
 constexpr size_t kWorkPerLostExtent = 4;
 // Across groups, the rows of a step's blocks must fit in one log entry.
 constexpr size_t kCatchUpWorkMax = 256;
@@ -82,13 +82,14 @@ BlockCopy::BlockCopy(Tables& tables, const EntryContext& entry, FileHandle sourc
   auto upload = steps->upload ? tables.file(*steps->upload) : std::nullopt;
   if (upload && upload->lease() == LeaseKind::kCopy && upload->client == entry.client) {
     const bool follows = has_cluster_version(tables, kFollowingCopiesVersion);
-    if (follows) lost = without(upload->extents, row.extents).size();
+    if (follows) released_ = without(upload->extents, row.extents);
+    lost = released_.size();
     const bool is_useful = follows ? lost < std::min(upload->extents.size(), row.extents.size())
                                    : begins_with(row.extents, upload->extents);
     (is_useful ? upload_ : outdated_) = steps->upload;
     if (is_useful) kept_ = std::move(upload->extents);
+    if (!is_useful) released_.clear();  // the whole upload is dropped
   }
-  released_ = without(kept_, row.extents);
   shared_ = without(row.extents, kept_);
   const size_t asked = std::clamp<size_t>(steps->blocks, 1, limits::kSharedPerEntry);
   const size_t work = std::min(asked + kWorkPerLostExtent * lost, std::max(asked, kCatchUpWorkMax));
