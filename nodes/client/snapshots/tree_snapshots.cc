@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "core/base/words.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/slots.h"
 #include "nodes/client/directory_pages.h"
@@ -33,6 +34,11 @@ Task<Result<metadata::TreeSnapshotCreated>> create_tree_snapshot(
     done = co_await settle_doubt(parts.env, limit, create);
   if (!done) co_return fail(std::move(done).error());
   co_return done->value;
+}
+
+std::string missing_records_warning(const metadata::TreeSnapshot& snapshot) {
+  return fmt::format("snapshot {} lacks the last appended records of {}", snapshot.name,
+                     counted(snapshot.unsealed_files, "file"));
 }
 
 Task<Result<Changed>> delete_tree_snapshot(Client& client, metadata::SnapshotNumber number,

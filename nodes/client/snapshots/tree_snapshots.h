@@ -21,6 +21,8 @@ namespace dogfs::nodes {
 // Takes a snapshot of a directory tree. For administrators. Errors: the operation's, or kUnknown.
 Task<Result<metadata::TreeSnapshotCreated>> create_tree_snapshot(
     Client& client, metadata::CreateTreeSnapshot wanted);
+// For a snapshot with `unsealed_files`.
+std::string missing_records_warning(const metadata::TreeSnapshot& snapshot);
 // kPrecondition: a reader holds the snapshot, and `force` is not set.
 Task<Result<Changed>> delete_tree_snapshot(Client& client, metadata::SnapshotNumber number,
                                            bool force = false);

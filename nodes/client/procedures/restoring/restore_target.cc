@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "core/base/outcome.h"
+#include "core/base/words.h"
 #include "core/env/env.h"
 #include "core/namespace/api/path.h"
 #include "core/namespace/api/schedules/dated_name.h"
@@ -19,6 +20,19 @@ namespace dogfs::procedures {
 namespace {
 
 constexpr int kDatedNameAttempts = 100;
+
+// A snapshot omits an append block that cannot be sealed, and the restore might then destroy the
+// only copy of its records.
+Task<Result<metadata::TreeSnapshot>> create_whole_snapshot(nodes::Client& client,
+                                                           metadata::CreateTreeSnapshot wanted) {
+  auto made = co_await create_dated_snapshot(client.put_parts().env, client, std::move(wanted));
+  if (!made || made->unsealed_files == 0) co_return made;
+  (void)co_await nodes::delete_tree_snapshot(client, made->number);
+  co_return fail(Code::kUnavailable,
+                 "the snapshot for the undo would lack the last appended records of {} in {}; see "
+                 "`dogfs status`, and repeat the command when the chunk servers answer",
+                 counted(made->unsealed_files, "file"), metadata::shown(made->path));
+}
 
 }  // namespace
 
@@ -89,7 +103,7 @@ Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::str
       if (!deleted && is_transient(deleted.error())) co_return fail(deleted.error());
     }
   }
-  auto saved = co_await create_dated_snapshot(client.put_parts().env, client, wanted);
+  auto saved = co_await create_whole_snapshot(client, wanted);
   if (!saved) saved.error().message += "; --no-snapshot restores without that snapshot";
   if (!saved || !whole) co_return saved;
   report.note(
@@ -105,7 +119,11 @@ Task<Result<metadata::TreeSnapshot>> create_dated_snapshot(Env& env, nodes::Clie
   for (int attempt = 1;; ++attempt) {
     wanted.name = attempt == 1 ? stem : fmt::format("{}-{}", stem, attempt);
     const auto made = co_await nodes::create_tree_snapshot(client, wanted);
-    if (made) co_return metadata::TreeSnapshot{made->number, wanted.name, wanted.path};
+    if (made)
+      co_return metadata::TreeSnapshot{.number = made->number,
+                                       .name = wanted.name,
+                                       .path = wanted.path,
+                                       .unsealed_files = made->unsealed_files};
     if (!made.error().is(Code::kExists) || attempt == kDatedNameAttempts)
       co_return fail(made.error().in("a snapshot of the present state has failed"));
   }

@@ -33,12 +33,14 @@ Task<Result<std::vector<metadata::TreeSnapshot>>> mirror_snapshots(nodes::Client
 // Takes a snapshot `before-restore-…` of the directory. If `is_routine`, the name is
 // `before-mirror-…`, and the snapshot replaces the earlier snapshots of that name. But after an
 // `unfinished` mirror those have the last whole state: they stay, and its own is returned again.
+// kUnavailable if the snapshot would lack appended records.
 Task<Result<metadata::TreeSnapshot>> save_target(nodes::Client& client, std::string directory,
                                                  bool is_routine,
                                                  std::optional<std::string> unfinished,
                                                  RestoreReport report);
 
-// Creates a snapshot whose name is `wanted.name` and the time. Gives its number, name and path.
+// Creates a snapshot whose name is `wanted.name` and the time. Gives its number, name, path and
+// unsealed files.
 Task<Result<metadata::TreeSnapshot>> create_dated_snapshot(Env& env, nodes::Client& client,
                                                            metadata::CreateTreeSnapshot wanted);
 

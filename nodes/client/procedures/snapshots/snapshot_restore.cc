@@ -194,6 +194,7 @@ Task<Result<RestoreSummary>> restore_tree_snapshot(nodes::Client& client,
   const RestoreRules rules{
       path, to, options.removes, options.settings, options.settings, options.allow_public};
   SnapshotSource source(client, snapshot, rules, options.users.value_or(false));
+  if (snapshot.unsealed_files > 0) options.report.note(nodes::missing_records_warning(snapshot));
   RestoreSummary done;
   CO_TRY_VOID(co_await nodes::while_holding_snapshot(
       client.put_parts().env, client, snapshot.number, "restore of " + path, [&] {

@@ -194,6 +194,7 @@ Task<Result<void>> diff_with_present(Context context, std::string path,
   if (!co_await nodes::delete_tree_snapshot(context.client, now.number, true))
     context.output.note(fmt::format("snapshot {} of {} may remain; delete it", now.name, now.path));
   CO_TRY_VOID(compared);
+  if (now.unsealed_files > 0) context.output.note(nodes::missing_records_warning(now));
   for (auto& change : all)
     CO_TRY_VOID(co_await print_snapshot_change(context.output, std::move(change)));
   co_return Result<void>();
