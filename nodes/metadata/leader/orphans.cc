@@ -1,6 +1,7 @@
 #include "nodes/metadata/leader/orphans.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/env/hold_up.h"
 #include "core/namespace/api/cluster_version.h"
@@ -17,8 +18,20 @@ constexpr size_t kRememberedMax = 100'000;
 }  // namespace
 
 Task<> Orphans::turn(Term) {
+  drop_orders_of_other_groups();
   // Servers are only added during the wait, so the iterator stays valid.
   for (const auto& server : suspected_) co_await order(server.first);
+}
+
+// After a split, the confirmation of such an order goes to the block's new group. So the order
+// would be repeated for ever, and each confirmation would cancel that group's own order for the
+// shard.
+void Orphans::drop_orders_of_other_groups() {
+  const metadata::SlotRange slots = current().tables().local().slots();
+  if (std::exchange(slots_of_orders_, slots) == slots) return;
+  for (auto& [node, orders] : ordered_)
+    std::erase_if(orders,
+                  [&](const auto& order) { return !slots.contains(slot_of(order.first.block)); });
 }
 
 void Orphans::suspect(NodeId node, metadata::StrayShard shard) {
@@ -35,6 +48,7 @@ Task<> Orphans::order(NodeId node) {
   while (due.shards.size() < limits::kDeletionsPerEntry) {
     const auto name = suspected.take_due(env_.now());
     if (!name) break;
+    if (!current().tables().local().slots().contains(slot_of(name->block))) continue;
     due.shards.push_back(
         {.block = name->block, .index = name->index, .generation = name->generation, .until = {}});
   }

@@ -3,7 +3,8 @@
 // gone, and shards of a server that returns after an absence. Shard reports and repairs name
 // suspects. A log entry (metadata::OrderStrays) confirms which suspects are orphans. Only then do
 // heartbeat replies order their deletion, until the chunk server confirms it. A change of leader
-// loses this state, and the next report names the suspects again. Owned by the GroupReplica.
+// loses this state, a split loses the part for the blocks that leave, and the next report names the
+// suspects again. Owned by the GroupReplica.
 
 #include <map>
 #include <vector>
@@ -23,6 +24,7 @@ class OrphansTerm {
   };
   std::map<NodeId, DueQueue<Name>> suspected_;  // possible orphans, until their grace period ends
   std::map<NodeId, std::map<Name, PlacementVersion>> ordered_;
+  metadata::SlotRange slots_of_orders_;  // the group's slots at the last turn
 };
 
 class Orphans final : public LeaderLoopWith<OrphansTerm> {
@@ -40,6 +42,7 @@ class Orphans final : public LeaderLoopWith<OrphansTerm> {
  private:
   Task<> turn(Term term) override;
   Duration pause() const override { return 1s; }
+  void drop_orders_of_other_groups();
   Task<> order(NodeId node);
 };
 

@@ -35,6 +35,10 @@ inline RaftServerOptions group_of_one() {
   options.node = NodeId(1);
   options.cluster = kCluster;
   options.bootstrap = Bootstrap{StoreId(101), {{NodeId(1), StoreId(101)}}};
+  options.make_state = [] {
+    return std::make_unique<MetadataState>(nullptr, metadata::newest_cluster_version(),
+                                           metadata::kRowsPerTurn);
+  };
   return options;
 }
 
