@@ -38,6 +38,18 @@ Result<> check_rewriter(const Asker* asker) {
   return fail(Code::kDenied, "user {} is not allowed to move stored bytes", shown(asker->user));
 }
 
+// From this cluster version on, an upload holds up a count only if it may still be shortened.
+constexpr uint32_t kCountsBesideUploadsVersion = 20;
+
+// A publication shortens an extent to the committed length of its block, and does not count again.
+bool holds_up_count(const Tables& tables, const FileRow& row, BlockId id, uint64_t block_length) {
+  if (row.state != FileState::kUpload) return false;
+  if (!has_cluster_version(tables, kCountsBesideUploadsVersion)) return true;
+  return std::ranges::any_of(row.extents, [&](const Extent& extent) {
+    return extent.block == id && extent.length > block_length;
+  });
+}
+
 // The block's files; empty if their live bytes cannot be counted now, or if they are too many.
 std::vector<FileHandle> countable_files(const Tables& tables, BlockId id, FileHandle owner) {
   constexpr size_t kCountedFilesMax = 64;
@@ -52,8 +64,8 @@ std::vector<FileHandle> countable_files(const Tables& tables, BlockId id, FileHa
   std::vector<FileHandle> files;
   for (auto file = tables.first_referrer(id, {}); file;
        file = tables.first_referrer(id, InodeId(file->file.value + 1))) {
-    // Do not count while an upload uses the block: publishing may still shorten its extents.
-    if (files.size() == kCountedFilesMax || tables.file(*file)->state == FileState::kUpload)
+    if (files.size() == kCountedFilesMax ||
+        holds_up_count(tables, *tables.file(*file), id, block->length))
       return {};
     files.push_back(*file);
   }

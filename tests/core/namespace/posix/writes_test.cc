@@ -4,6 +4,7 @@
 
 #include "core/namespace/api/objects/labels.h"
 #include "core/namespace/api/objects/lock_labels.h"
+#include "sim/mutants/mutation.h"
 
 #include "tests/core/namespace/cluster_fixture.h"
 #include "tests/core/namespace/posix/posix_fixture.h"
@@ -241,6 +242,34 @@ TEST_CASE("a block that an unfinished upload shares is counted by its true lengt
   fs.write(fs.name("/top/fast"), 100, "splits it");
   fs.must(Publish{.file = slow.file, .epoch = slow.epoch, .path = "/top/slow", .length = 500});
   fs.check_all();
+}
+
+// The dead bytes of a block that a file has cut while an upload shared the whole block.
+uint64_t dead_bytes_of_cut_beside_upload() {
+  PosixFixture fs;
+  fs.must(SetLayout{.path = "/top", .layout = {.content_mode = ContentMode::kDedup}});
+  const KnownBlock known{500, Sha256::of("equal")};
+  const auto first = std::get<UploadStarted>(fs.must(StartUpload{.path = "/top/f"}));
+  fs.fill(first, std::string(500, 'x'), 500, known.digest);
+  fs.must(Publish{.file = first.file, .epoch = first.epoch, .path = "/top/f", .length = 500});
+  const auto stalled = std::get<UploadStarted>(fs.must(StartUpload{.path = "/top/g"}));
+  fs.must(UseBlocks{stalled.file, stalled.epoch, 0, {known}});
+  fs.change(WriteInode{.inode = fs.name("/top/f"), .bytes = {{.length = 100}}});
+  fs.check_all();
+  fs.must(AbandonUpload{stalled.file, stalled.epoch});
+  fs.clean_up();
+  fs.check_all();
+  return fs.joined().tables().local().rewrites().dead_bytes();
+}
+
+// The queue of blocks that wait for a count lies in memory, and a restart may lose its entries.
+TEST_CASE("a block that an upload shares whole is counted in the entry that cuts it") {
+  CHECK_EQ(dead_bytes_of_cut_beside_upload(), 400);
+#ifdef DOGFS_MUTANTS
+  mutation::plant("M9220");
+  CHECK_EQ(dead_bytes_of_cut_beside_upload(), 0);
+  mutation::plant("");
+#endif
 }
 
 TEST_CASE("a file that gets other bytes of the same pack no longer counts as its copy's equal") {
