@@ -97,8 +97,16 @@ Task<Result<rpc::Reply>> MetadataService::status(rpc::Call call) {
   const KeyCommand command = request.run_key_command() ? KeyCommand::kRun : KeyCommand::kLastResult;
   if (request.only_master_keys())
     co_return co_await parts_.keys.answer(call.peer.principal.role, command);
-  if (parts_.group.leading() && !request.only_own()) co_await parts_.others.refresh_statuses();
   const raft::Core& core = parts_.group.host().core();
+  const auto is_unnamed = [this](const raft::Member& member) {
+    return parts_.group.state().cluster_map().find(member.node) == nullptr;
+  };
+  // Operators choose members by name, and a new leader may not have applied the names yet. Any
+  // other leader answers at once, because its status must also explain why nothing commits.
+  if (parts_.group.leading() && !request.only_own() &&
+      std::ranges::any_of(core.configuration().members(), is_unnamed))
+    (void)co_await parts_.group.catch_up();
+  if (parts_.group.leading() && !request.only_own()) co_await parts_.others.refresh_statuses();
   proto::MetadataStatusReply reply;
   reply.node = core.self().node;
   reply.store = core.self().store;

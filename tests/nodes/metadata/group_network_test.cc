@@ -80,5 +80,24 @@ TEST_CASE("members that all return at new addresses find each other through one 
   Stage().play(move_a_majority, 30s);
 }
 
+// The operator asks very often, and so meets the leader before it has applied its log.
+Task<> ask_first_leader_after_restart(Stage& stage) {
+  co_await stage.settled({1, 2, 3});
+  for (int restart = 0; restart < 5; ++restart) {
+    for (uint32_t number = 1; number <= kFirstServers; ++number) {
+      stage.server(number).crash();
+      stage.start(number);
+    }
+    auto view = co_await stage.admin->view();
+    for (; !view; view = co_await stage.admin->view()) co_await stage.env->sleep(100us);
+    for (const GroupMember& member : view->members)
+      CHECK_EQ(member.name, name_of(member.node.value));
+  }
+}
+
+TEST_CASE("a leader names the members at once after all servers have restarted") {
+  Stage().play(ask_first_leader_after_restart);
+}
+
 }  // namespace
 }  // namespace dogfs::nodes
