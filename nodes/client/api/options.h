@@ -58,6 +58,9 @@ struct ClientOptions {
   SavedMembers saved = {};  // servers known from earlier runs, in case `metadata` is outdated
   // A session or an append block that was unused for longer may have ended, and is checked first.
   Duration idle_max = waits::kSessionSilence / 2;
+  // The lease of an upload or a pin is renewed this often. It must be well below the silence after
+  // which the leader ends a lease.
+  Duration renew_every = waits::kLeaseSilence / 6;
 };
 
 // `position` in results: the log index at which the answer holds. Of two operations the one with

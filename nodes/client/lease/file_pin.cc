@@ -33,7 +33,7 @@ Task<Result<void>> FilePin::try_to_take() {
 Task<> FilePin::keep() { return keep_from(parts_.env.now() + kShortRead); }
 
 Task<> FilePin::keep_from(Instant due) {
-  for (;; due = parts_.env.now() + Lease::kRenewEvery) {
+  for (;; due = parts_.env.now() + parts_.renew_every) {
     if (taken())
       co_await outcome_unknown_.wait();
     else

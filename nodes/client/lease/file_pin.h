@@ -14,7 +14,7 @@ class FilePin {
  public:
   FilePin(const LeaseParts& parts, metadata::HoldFile request)
       : session_(parts.session, {}),
-        parts_{parts.env, session_, parts.background},
+        parts_{parts.env, session_, parts.background, parts.renew_every},
         request_(std::move(request)),
         outcome_unknown_(parts.env) {}
 

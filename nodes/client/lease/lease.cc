@@ -23,7 +23,7 @@ Lease::~Lease() {
 
 void Lease::keep(std::function<void()> on_failure) {
   renewals_ = std::make_shared<Renewals>(*this, std::move(on_failure));
-  renew_at(env_.now() + kRenewEvery);
+  renew_at(env_.now() + renew_every_);
 }
 
 void Lease::renew_at(Instant when) {
@@ -39,7 +39,7 @@ Task<> Lease::renew(std::weak_ptr<Renewals> renewals, Session session, metadata:
   const auto renewed = co_await session.execute(request);
   const auto kept = renewals.lock();
   if (!kept) co_return;
-  kept->lease.renew_at(std::max(asked + kRenewEvery, kept->lease.env_.now()));
+  kept->lease.renew_at(std::max(asked + kept->lease.renew_every_, kept->lease.env_.now()));
   if (!renewed && kept->on_failure) kept->on_failure();
 }
 

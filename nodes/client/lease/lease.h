@@ -18,15 +18,15 @@ struct LeaseParts {
   Env& env;
   const Session& session;      // a lease uses its own copy, so last_position() is unaffected
   Nursery* const& background;  // owned by Client::run(); null while that is not running
+  Duration renew_every;
 };
 
 class Lease {
  public:
-  static constexpr Duration kRenewEvery = 10s;
-
   Lease(const LeaseParts& parts, metadata::FileHandle id, Epoch epoch)
       : env_(parts.env),
         background_(parts.background),
+        renew_every_(parts.renew_every),
         session_(parts.session, {}),
         id_(id),
         epoch_(epoch) {}
@@ -58,6 +58,7 @@ class Lease {
 
   Env& env_;
   Nursery* const& background_;
+  const Duration renew_every_;
   Session session_;
   const metadata::FileHandle id_;
   const Epoch epoch_;

@@ -28,7 +28,7 @@ struct PutParts {
   PutKeys& keys;
   Nursery* const& background;  // owned by Client::run(); null while that is not running
 
-  LeaseParts leases() const { return {env, session, background}; }
+  LeaseParts leases() const { return {env, session, background, options.renew_every}; }
 };
 
 }  // namespace dogfs::nodes

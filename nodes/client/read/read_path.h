@@ -34,7 +34,9 @@ struct ReadPath {
     if (background != nullptr) background->spawn(std::move(task));
   }
 
-  LeaseParts leases(const Session& session) const { return {env, session, background}; }
+  LeaseParts leases(const Session& session) const {
+    return {env, session, background, options.renew_every};
+  }
 
   // The bytes to fetch ahead of a sink: ClientOptions::read_ahead, or more on a long, fast link.
   uint64_t readahead_bytes();

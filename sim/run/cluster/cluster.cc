@@ -317,6 +317,9 @@ nodes::ClientOptions Cluster::client_options() const {
   options.operation_limit = shape_.operation_limit;
   options.idle_max =
       std::min(shape_.session_silence, shape_.append_idle + shape_.deletion_grace) / 2;
+  // A shorter lease keeps the product's number of renewals.
+  options.renew_every = std::min(
+      options.renew_every, shape_.lease_silence / (waits::kLeaseSilence / options.renew_every));
   options.pack = shape_.pack;
   options.copy_step_blocks = shape_.copy_step_blocks;
   return options;

@@ -36,7 +36,7 @@ TEST_CASE("an open file replaces a pin that the cluster has ended, and releases 
     CHECK((first.kind == metadata::LeaseKind::kPin));
     co_await client.put_parts().session.execute(metadata::AbandonUpload{first.file, first.epoch});
     CHECK(leases().empty());
-    co_await env.sleep(3 * Lease::kRenewEvery);
+    co_await env.sleep(3 * ClientOptions().renew_every);
     CHECK_EQ(leases().size(), 1u);
     file->reset();
     co_await env.sleep(1s);
