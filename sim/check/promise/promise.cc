@@ -185,7 +185,8 @@ class NeedsCheck {
     };
     // After a move, a chunk server and the leader have T to find each other.
     const auto takes_shards = [&](uint32_t one) {
-      return !lacks_room(one) && !has_moved({one}) && !has_moved_majority();
+      return !std::ranges::binary_search(worst_.of_other_class, one) && !lacks_room(one) &&
+             !has_moved({one}) && !has_moved_majority();
     };
     const bool any_is_full = std::ranges::any_of(by_role_[Role::kChunk], lacks_room);
     return std::ranges::count_if(usable_, takes_shards) >=

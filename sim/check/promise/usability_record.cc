@@ -25,6 +25,7 @@ void Conditions::worsen(const Conditions& other) {
   for (uint32_t id = 0; id < machines.size(); ++id) machines[id].add(other.of(id));
   unite_sorted(cut, other.cut);
   unite_sorted(voters, other.voters);
+  unite_sorted(of_other_class, other.of_other_class);
   round_trip = std::max(round_trip, other.round_trip);
   sync = std::max(sync, other.sync);
   write_servers = std::max(write_servers, other.write_servers);

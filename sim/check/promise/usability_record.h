@@ -63,7 +63,8 @@ struct Conditions {
   uint32_t write_servers = 0;
   uint32_t stand_in_servers = 0;
   uint32_t spare_servers = 0;
-  bool is_forming = false;      // the first chunk servers have not all joined
+  std::vector<uint32_t> of_other_class = {};  // sorted; chunk servers that this policy cannot use
+  bool is_forming = false;                    // the first chunk servers have not all joined
   bool changes_groups = false;  // a metadata group is new, or changes its members or leader
   bool has_several_groups = false;
   bool has_old_version = false;  // the cluster awaits its upgrade

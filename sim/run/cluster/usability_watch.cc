@@ -153,12 +153,16 @@ void UsabilityWatch::read_settings() {
   now_.has_old_version = state.settings().cluster_version < metadata::newest_cluster_version() ||
                          cluster_.groups_await_upgrade();
   uint32_t joined = 0;
+  now_.of_other_class.clear();
   for (const auto& [id, node] : state.cluster_map().nodes()) {
     if (node.kind != placement::NodeKind::kChunk) continue;
     ++joined;
+    if (node.device_class != policy.device_class())
+      now_.of_other_class.push_back(record_.id_of(node.name));
     seen_[record_.id_of(node.name)].is_drained =
         node.state == placement::NodeState::kDraining || node.state == placement::NodeState::kGone;
   }
+  std::ranges::sort(now_.of_other_class);
   if (joined + cluster_.shape().newcomers >= cluster_.shape().chunk) now_.is_forming = false;
 }
 

@@ -72,6 +72,19 @@ TEST_CASE_FIXTURE(ForgedWorld, "a lost majority excuses only the operations near
   CHECK(promises("stat", 62s));
 }
 
+TEST_CASE_FIXTURE(ForgedWorld, "a chunk server of another device class takes no write") {
+  sound.of_other_class = {kChunk};
+  SUBCASE("four of the class are left") {
+    hinder({kChunk, kChunk + 1});
+    CHECK(promises("put"));
+  }
+  SUBCASE("three of the class are left") {
+    hinder({kChunk + 1, kChunk + 2});
+    CHECK_FALSE(promises("put"));
+    CHECK(promises("stat"));
+  }
+}
+
 TEST_CASE_FIXTURE(ForgedWorld, "lost chunk servers excuse only the operations that need them") {
   SUBCASE("two leave stand-ins, and some blocks") {
     hinder({kChunk, kChunk + 1});
