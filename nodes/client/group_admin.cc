@@ -149,8 +149,7 @@ Task<Result<GroupView>> GroupAdmin::ask(Address address, Address& leader) {
 Task<Result<GroupView>> GroupAdmin::view() {
   CO_TRY_VOID(co_await calls_.choose_cluster(kStatusLimit));
   Result<GroupView> view = fail(Code::kUnavailable, "no metadata server was asked");
-  // Of a follower, which may not know the newest users, or of a server without a certificate yet.
-  std::optional<Error> denial;
+  std::optional<Error> denial;    // may be of a follower, which does not know the newest users
   std::optional<Error> follower;  // says more than the error of a server that has departed
   std::set<std::string> lost;
   std::vector<Address> servers = calls_.members()->all();
@@ -161,8 +160,7 @@ Task<Result<GroupView>> GroupAdmin::view() {
     Address leader;
     view = co_await ask(server, leader);
     if (view) co_return view;
-    if (view.error().is(Code::kDenied) || rpc_.distrusts(server))
-      denial = Error{Code::kDenied, view.error().message};
+    if (view.error().is(Code::kDenied) && !rpc_.distrusts(server)) denial = view.error();
     if (view.error().is(Code::kNotLeader)) follower = view.error();
     if (view.error().is(Code::kCorrupt)) lost.insert(view.error().message);
     if (leader.host.empty() || leader == server) continue;
@@ -171,6 +169,7 @@ Task<Result<GroupView>> GroupAdmin::view() {
   }
   if (!lost.empty()) follower = lost_logs_error(lost);
   if (denial && !follower) co_return fail(*denial);
+  CO_TRY_VOID(calls_.check_some_server_is_trusted());
   co_return fail(Code::kUnavailable, "the metadata servers have no leader at the moment: {}",
                  follower.value_or(view.error()).message);
 }

@@ -324,18 +324,27 @@ std::unexpected<Error> MetadataCalls::give_up(const Search& search, Duration lim
   if (!search.refused || code == Code::kUnknown)
     return fail(code, cause, "no {} answered within {} ms: {}", leader, to_ms(limit),
                 search.last.message);
+  TRY_VOID(check_some_server_is_trusted());
+  return fail(Code::kUnavailable, "no metadata server can be reached: {}", refusals());
+}
+
+std::string MetadataCalls::refusals() const {
   std::string reasons;
   for (const Address& server : members_->all())
     if (const auto reason = rpc_.refusal(server))
       reasons += fmt::format("{}{}", reasons.empty() ? "" : "; ", *reason);
-  // A server that belongs to the cluster waits: the others may be blank, and about to join again.
-  // So does a client while any server is down: that one may prove who it is.
+  return reasons;
+}
+
+// A server that belongs to the cluster waits: the others may be blank, and about to join again.
+// So does a client while any server is down: that one may prove who it is.
+Result<void> MetadataCalls::check_some_server_is_trusted() const {
   const trust::Trust* const trust = env_.trust();
   const auto distrusted = [this](const Address& server) { return rpc_.distrusts(server); };
   if (trust != nullptr && !trust->is_server() &&
       std::ranges::all_of(members_->preferred(), distrusted))
-    return fail(Code::kDenied, "no metadata server proves who it is: {}", reasons);
-  return fail(Code::kUnavailable, "no metadata server can be reached: {}", reasons);
+    return fail(Code::kDenied, "no metadata server proves who it is: {}", refusals());
+  return {};
 }
 
 Task<Result<MetadataAnswer>> MetadataCalls::attempt(Search& search, rpc::Method method,

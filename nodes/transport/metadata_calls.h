@@ -95,6 +95,8 @@ class MetadataCalls {
   // Before a server is asked without this: settles which cluster is meant, if that is not known and
   // any of the servers says so. Errors of plurality_cluster_id.
   Task<Result<void>> choose_cluster(Duration limit);
+  // kDenied if every server has failed to prove who it is, so that waiting is of no use.
+  Result<void> check_some_server_is_trusted() const;
 
   Duration idle_max() const { return options_.idle_max; }
   void set_attempt_limit(Duration limit) { options_.attempt_limit = limit; }
@@ -143,6 +145,7 @@ class MetadataCalls {
   void forget_leader(GroupId group, const Address& server);
   void redirected(Search& search, const Address& from, std::string_view address);
   Task<> pause(Search& search);
+  std::string refusals() const;
   std::unexpected<Error> give_up(const Search& search, Duration limit) const;
 
   Env& env_;
