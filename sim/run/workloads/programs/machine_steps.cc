@@ -314,7 +314,11 @@ class MachineSteps final : public StepFamily {
     take_space(0);
     const uint64_t size = random_.between(1000, 4000);
     if (random_.chance(1, 2)) {
-      co_await program_.demand(Oracle::kSpace, 60s, [this] { return find_garbage(); });
+      co_await program_.demand(Oracle::kSpace, 60s, [this] {
+        // Deleted garbage may free so much that the rest would get a longer grace again.
+        take_space(cluster_.chunk().front()->disk_image().capacity() / 25);
+        return find_garbage();
+      });
     } else if (const auto put = co_await put_filler(size); !put && put.error().is(Code::kNoSpace)) {
       const auto status = co_await client_.cluster_status();
       co_await program_.env.sleep(10s);
