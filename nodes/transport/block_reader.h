@@ -151,6 +151,7 @@ class BlockReader {
   Pace::Bytes received_from(const Address& server) const;
   void note_rate(uint32_t index, const Progress::UnderWay& asked);
   OtherServers others_than(uint32_t index, Instant since) const;
+  bool can_probe(const Progress& progress) const;
   void probe_link(Progress& progress, const Progress::UnderWay& asked, uint64_t link_rate);
   void collect_probes(Progress& progress);
   bool is_slow(Progress& progress, uint32_t index, Progress::UnderWay& asked);

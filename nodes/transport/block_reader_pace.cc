@@ -138,15 +138,18 @@ OtherServers BlockReader::others_than(uint32_t index, Instant since) const {
   return parts_.health.downlink().among(servers, since);
 }
 
+bool BlockReader::can_probe(const Progress& progress) const {
+  return !data_only_ && progress.plan && progress.plan->reads().size() <= layout_.shape().m;
+}
+
 // If the block can do without all servers that were asked, they may all be slow, and nothing shows
 // what the link can carry. Short reads from the other servers find that out.
 void BlockReader::probe_link(Progress& progress, const Progress::UnderWay& asked,
                              uint64_t link_rate) {
   const uint32_t spare = layout_.shape().m;
   const Instant now = parts_.env.now();
-  if (data_only_ || !progress.plan || progress.plan->reads().size() > spare ||
-      now - asked.begun < parts_.health.hedge_after(parts_.hedge) || !progress.probes.empty() ||
-      !parts_.health.downlink().take_probe_turn(link_rate, now))
+  if (!can_probe(progress) || now - asked.begun < parts_.health.hedge_after(parts_.hedge) ||
+      !progress.probes.empty() || !parts_.health.downlink().take_probe_turn(link_rate, now))
     return;
   const Duration round_trip = parts_.reads.rpc().estimate(asked.read->server()).round_trip_min;
   const auto time_ms =
@@ -177,10 +180,13 @@ void BlockReader::collect_probes(Progress& progress) {
 // Whether the read moves so slowly that other shards would end it sooner.
 bool BlockReader::is_slow(Progress& progress, uint32_t index, Progress::UnderWay& asked) {
   const Pace::Bytes received = received_from(asked.read->server());
-  const OtherServers others = others_than(index, progress.begun);
+  OtherServers others = others_than(index, progress.begun);
   asked.pace.update(parts_.env.now(), received,
                     Pace::period(parts_.health.hedge_after(parts_.hedge) / 4,
                                  link_to(*shard(index)).round_trip_min, others));
+  // The link may have narrowed, and a hedge would waste the bytes so far. A probe costs less.
+  if (asked.pace.slowed_down() > progress.begun && can_probe(progress))
+    others = others_than(index, asked.pace.slowed_down());
   const uint64_t left = asked.read->call()->reply_bytes_left().value_or(
       bytes_left_of(asked.range.length, received.own - asked.received.own));
   // A short read may arrive in two records of TLS, and a mistake about it costs little.

@@ -26,6 +26,9 @@ void Pace::update(Instant now, Bytes bytes, Duration period) {
                     rate_of(bytes.link - before_.link, time)};
   earlier_rates_ = std::exchange(latest_rates_, rates);
   before_ = bytes;
+  const bool has_fallen = has_spare_capacity(rates.own, best_rate_);
+  if (has_fallen) slowed_down_ = now;
+  if (has_fallen || rates.own > best_rate_) best_rate_ = rates.own;
 }
 
 std::optional<Straggler> Pace::steady(uint64_t bytes_left) const {

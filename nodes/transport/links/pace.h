@@ -30,12 +30,16 @@ class Pace {
   std::optional<Straggler> steady(uint64_t bytes_left) const;
   // The last period alone, for a caller who can rule out a stall of TCP, or afford a mistake.
   std::optional<Straggler> latest(uint64_t bytes_left) const;
+  // When the transfer was last found far below its earlier rate. The link may have narrowed then.
+  Instant slowed_down() const { return slowed_down_; }
 
  private:
   Instant since_;
   Bytes before_;
   std::optional<Bytes> earlier_rates_;
   std::optional<Bytes> latest_rates_;
+  uint64_t best_rate_ = 0;  // of the transfer, since it slowed down
+  Instant slowed_down_ = Instant::min();
 };
 
 }  // namespace dogfs::nodes

@@ -73,6 +73,37 @@ TEST_CASE("files cross a narrow link at its rate, each byte once") {
   }
 }
 
+TEST_CASE("a reader whose link narrows probes the other replicas before it hedges") {
+  constexpr size_t kReadFiles = 6;
+  constexpr size_t kMoments = 10;
+  const std::string bytes = pattern(1200 * limits::kKiB, 1);
+  uint64_t received = 0;
+  for (size_t moment = 0; moment < kMoments; ++moment) {
+    LocalClusterOptions options = with_default_layout("rep-3");
+    options.chunks = 3;
+    LocalCluster cluster(options);
+    const auto move_all = [&](auto move_one) {
+      cluster.start([&, move_one](Env& env, Client& client) {
+        return run_concurrently(env, kReadFiles, kReadFiles,
+                                [&, move_one](size_t i) { return move_one(client, i, &bytes); });
+      });
+    };
+    move_all(put_at_full_width);
+    REQUIRE(cluster.finish(10s));
+    sim::Fabric& fabric = cluster.world.fabric();
+    sim::HostLink link{.down_bytes_per_second = 12'500'000, .latency = 10ms, .queue = 45ms};
+    fabric.set_link(cluster.client_host, link);
+    move_all(get_and_compare);
+    cluster.world.run_for(450ms + (30ms * moment));
+    link.down_bytes_per_second = 250'000;
+    fabric.set_link(cluster.client_host, link);
+    REQUIRE(cluster.finish(90s));
+    for (int server = 1; server <= 3; ++server)
+      received += fabric.traffic(cluster.chunk(server), cluster.client_host).bytes_sent;
+  }
+  CHECK_LT(received, kMoments * kReadFiles * bytes.size() * 110 / 100);
+}
+
 TEST_CASE("a slow read turns to another replica when its server dies long after the read began") {
   const std::string bytes = pattern(2 * limits::kMiB, 1);
   LocalCluster cluster(with_default_layout("rep-3"));

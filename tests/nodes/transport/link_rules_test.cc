@@ -32,6 +32,16 @@ TEST_CASE("a pace is steady after two periods, but not in a stall or in the reco
   CHECK_EQ((straggler.link_rate + 500) / 1000, 50);
 }
 
+TEST_CASE("a pace tells when its transfer slowed down, but not when others ended") {
+  Pace pace(Instant(0s), {});
+  pace.update(Instant(1s), {10'000, 90'000}, 1s);
+  pace.update(Instant(2s), {19'000, 99'000}, 1s);
+  CHECK(pace.slowed_down() == Instant::min());
+  pace.update(Instant(3s), {20'000, 100'000}, 1s);
+  pace.update(Instant(4s), {21'000, 101'000}, 1s);
+  CHECK(pace.slowed_down() == Instant(3s));
+}
+
 TEST_CASE("a transfer that stalls does not hide that the link has emptied") {
   Pace pace(Instant(0s), {});
   pace.update(Instant(1s), {1000, 900'000}, 1s);
