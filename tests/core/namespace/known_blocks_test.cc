@@ -377,7 +377,7 @@ TEST_CASE("asking for blocks is refused like allocating them") {
   other.file.file = InodeId(77);
   CHECK_EQ(outcome(fs.ask_for(other, 0, {"x"})), "unavailable");
   const ClientId owner = std::exchange(fs.client, fs.new_client());
-  CHECK_EQ(outcome(fs.ask_for(upload, 0, {"x"})), "precondition");
+  CHECK_EQ(outcome(fs.ask_for(upload, 0, {"x"})), "unavailable");
   fs.client = owner;
   REQUIRE_EQ(fs.used(upload, 0, {"x"}), 1u);
   // It is committed: what is allocated comes behind it.

@@ -391,11 +391,12 @@ TEST_CASE("only the holder of the lease, at its epoch, may write") {
   CHECK_EQ(outcome(fs.ask(RenewLease{.file = upload.file, .epoch = upload.epoch})), "ok");
   const ClientId first = fs.client;
   fs.client = fs.new_client();
-  CHECK_EQ(outcome(allocate(fs, upload, 0, {10})), "precondition");
-  CHECK_EQ(outcome(fs.publish(upload, "/f", 0)), "precondition");
+  // Its session may have been replaced, so the client is told to begin anew.
+  CHECK_EQ(outcome(allocate(fs, upload, 0, {10})), "unavailable");
+  CHECK_EQ(outcome(fs.publish(upload, "/f", 0)), "unavailable");
   CHECK_EQ(outcome(fs.ask(AbandonUpload{.file = upload.file, .epoch = upload.epoch})),
-           "precondition");
-  CHECK_EQ(outcome(fs.ask(RenewLease{.file = upload.file, .epoch = upload.epoch})), "precondition");
+           "unavailable");
+  CHECK_EQ(outcome(fs.ask(RenewLease{.file = upload.file, .epoch = upload.epoch})), "unavailable");
   fs.client = first;
   CHECK_EQ(outcome(fs.publish(upload, "/f", 0)), "ok");
   CHECK_EQ(outcome(allocate(fs, upload, 0, {10})), "precondition");

@@ -28,6 +28,9 @@
 namespace dogfs::metadata {
 namespace {
 
+// From this cluster version on, an upload that has outlived its session counts as given up.
+constexpr uint32_t kUploadsEndWithSessionsVersion = 20;
+
 Result<FileRow> upload(const Tables& tables, FileHandle file, Epoch epoch) {
   auto row = tables.file(file);
   if (!row) {
@@ -268,6 +271,12 @@ Result<FileRow> held_upload(const Tables& tables, const EntryContext& entry, Fil
   if (row.lease() == LeaseKind::kCopy && !or_hold)
     return fail(Code::kPrecondition, "{} is an unfinished copy, not an upload", file.file);
   if (row.client != entry.client) {
+    // A client replaces an expired session unasked, so its caller has broken no condition.
+    if (has_cluster_version(tables, kUploadsEndWithSessionsVersion))
+      return fail(Code::kUnavailable,
+                  "upload {} belongs to another session, which may have expired; put the file "
+                  "again",
+                  file.file);
     return fail(Code::kPrecondition, "upload {} belongs to client {}, not {}", file.file,
                 row.client, entry.client);
   }
