@@ -39,8 +39,7 @@ class AgingLoad final : public WorkloadRun {
       : run_(run),
         aging_(run.scenario.aging),
         cluster_(run.simulation->cluster),
-        census_(run.simulation->census),
-        fixed_bytes_(kFixedBytesPerDisk * cluster_.chunk().size() * cluster_.shape().disks) {}
+        census_(run.simulation->census) {}
 
   void start() override {
     boot_operator(run_.machines, kAgingHost,
@@ -166,9 +165,19 @@ class AgingLoad final : public WorkloadRun {
     return bytes;
   }
 
+  // Includes the credentials of a secure cluster's servers, and the space reserved to replace them.
+  uint64_t fixed_bytes() const {
+    uint64_t bytes = kFixedBytesPerDisk * cluster_.chunk().size() * cluster_.shape().disks;
+    for (Host* host : cluster_.chunk())
+      for (const std::string& path : host->disk_image().files())
+        if (path.substr(path.rfind('/') + 1).starts_with("trust"))
+          bytes += (*host->disk_image().open(path, OpenMode::kRead))->size();
+    return bytes;
+  }
+
   std::string find_excess(const std::string& when, uint64_t needed) const {
     const uint64_t raw = raw_bytes();
-    if (raw <= needed * aging_.raw_percent_max / 100 + fixed_bytes_) return "";
+    if (raw <= needed * aging_.raw_percent_max / 100 + fixed_bytes()) return "";
     return fmt::format("{} the disks hold {} bytes, over {} % of the {} that the files need", when,
                        raw, aging_.raw_percent_max, needed);
   }
@@ -234,7 +243,7 @@ class AgingLoad final : public WorkloadRun {
     for (Host* host : cluster_.chunk())
       stored += host->disk_image().files().size() * kOverheadPerShard;
     const uint64_t apart = std::max({used, stored, raw}) - std::min({used, stored, raw});
-    if (apart <= raw * kLedgerErrorPercentMax / 100 + fixed_bytes_) co_return "";
+    if (apart <= raw * kLedgerErrorPercentMax / 100 + fixed_bytes()) co_return "";
     co_return fmt::format("the disks hold {} bytes; df says that {} are used, and explains {}", raw,
                           used, explained);
   }
@@ -257,7 +266,6 @@ class AgingLoad final : public WorkloadRun {
   const Aging& aging_;
   Cluster& cluster_;
   CensusTaker& census_;
-  const uint64_t fixed_bytes_;
   Tally figures_;
   bool stays_full_ = false;
   bool stopped_ = false;
