@@ -86,17 +86,15 @@ Task<Result<void>> create_snapshot_as_asked(Context context, TreeSnapshotRequest
     wanted.keep_until = until;
   }
   CO_TRY(made, co_await nodes::create_tree_snapshot(context.client, wanted));
-  context.output.object(nodes::snapshot_json({.name = wanted.name,
-                                              .path = path,
-                                              .created = made.created,
-                                              .keep_until = wanted.keep_until,
-                                              .unsealed_files = made.unsealed_files},
-                                             utc));
+  const metadata::TreeSnapshot snapshot{.name = wanted.name,
+                                        .path = path,
+                                        .created = made.created,
+                                        .keep_until = wanted.keep_until,
+                                        .unsealed_files = made.unsealed_files};
+  context.output.object(nodes::snapshot_json(snapshot, utc));
   context.output.line(printable(fmt::format("created snapshot {} of {}", wanted.name, path)));
   if (made.unsealed_files > 0)
-    context.output.note(
-        fmt::format("the snapshot lacks the last appended records of {}; see: dogfs status",
-                    counted(made.unsealed_files, "file")));
+    context.output.note(nodes::missing_records_warning(snapshot) + "; see: dogfs status");
   if (made.number < metadata::kManySnapshots) co_return Result<void>();
   const auto all = co_await nodes::list_tree_snapshots(context.client);
   if (all && all->size() >= metadata::kManySnapshots)
