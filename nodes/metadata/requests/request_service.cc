@@ -32,6 +32,7 @@ constexpr int kAuthorisationsMax = 16;
 // How long a command waits for locks: less than the time after which a client resends it.
 constexpr Duration kLockedPatience = waits::kInsideRequest;
 constexpr Duration kLockedRetryEvery = 100ms;
+constexpr Duration kLookAtMemoryEvery = 50ms;
 
 // An added label or precondition may exceed a limit, and an entry that cannot be decoded stops
 // servers. So a user's entry is decoded once before it is proposed.
@@ -57,6 +58,7 @@ struct RequestService::Execution {
   int authorisations = 0;
   bool was_held = false;
   bool awaited_clock = false;
+  bool awaited_memory = false;
   std::optional<Instant> locked_since;
   std::optional<ProposalBacklog::Entry> proposed;
   std::vector<metadata::RecalledRange> recalled;
@@ -157,6 +159,9 @@ void RequestService::execute(Pending pending) {
       command.route->referrals < metadata::Route::kReferralsMax)
     return refer(std::move(pending), conflict->elsewhere);
   if (conflict) return resume_later(std::move(pending), {conflict->locked}, state.applied());
+  if (!allowed && allowed.error().is(Code::kNoSpace) && !pending->awaited_memory &&
+      children_ != nullptr && is_memory_newly_full())
+    return children_->spawn(wait_for_memory(std::move(pending)));
   if (!allowed) return refuse(std::move(pending), std::move(allowed).error());
   if (std::holds_alternative<metadata::CreateTreeSnapshot>(command.operation) && !command.asker &&
       parts_.group.id() == kRootGroup) {
@@ -204,8 +209,9 @@ Result<void> RequestService::authorise(const metadata::StateMachine& view, const
   const trust::Role role = peer.principal.role;
   const bool from_server =
       role == trust::Role::kChunk || (role == trust::Role::kUnchecked && peer.identity.node);
-  if (!from_server && parts_.group.memory_pressure() == MemoryPressure::kFull)
-    TRY_VOID(check_adds_no_rows(view.tables(), command.operation));
+  const bool is_full = parts_.group.memory_pressure() == MemoryPressure::kFull;
+  if (!is_full) memory_sufficed_ = parts_.env.now();
+  if (!from_server && is_full) TRY_VOID(check_adds_no_rows(view.tables(), command.operation));
   return check_possible(view, command);
 }
 
@@ -299,6 +305,20 @@ Task<> RequestService::wait_for_clock(Pending pending) {
   co_await parts_.group.gauges().clock->check();
   pending->awaited_clock = true;
   execute(std::move(pending));
+}
+
+// A burst of entries can fill the memory for a moment, until the members have shortened their logs.
+bool RequestService::is_memory_newly_full() const {
+  return parts_.env.now() < memory_sufficed_ + waits::kInsideRequest &&
+         parts_.group.memory_pressure() == MemoryPressure::kFull;
+}
+
+Task<> RequestService::wait_for_memory(Pending pending) {
+  const Instant end = memory_sufficed_ + waits::kInsideRequest;
+  while (is_memory_newly_full() && parts_.env.now() < end)
+    co_await parts_.env.sleep(kLookAtMemoryEvery);
+  pending->awaited_memory = true;
+  execute_again(std::move(pending));
 }
 
 Task<> RequestService::take_snapshot(Pending pending) {

@@ -94,6 +94,8 @@ class RequestService {
   void resume_later(Pending pending, metadata::Unfinished why, LogIndex tried_at);
   Task<> wait_for_readers(Pending pending);
   Task<> wait_for_clock(Pending pending);
+  bool is_memory_newly_full() const;
+  Task<> wait_for_memory(Pending pending);
   Task<> wait_for_locks(Pending pending);
   Task<> wait_for_leases(Pending pending, std::vector<metadata::RecalledLease> leases);
   Task<> take_snapshot(Pending pending);
@@ -141,7 +143,8 @@ class RequestService {
   std::function<Task<>()> refresh_other_groups_;
   std::function<void(placement::Node&)> update_space_;
   uint64_t served_ = 0;
-  std::set<uint64_t> evicted_mounts_;  // by MountDescription::token
+  Instant memory_sufficed_ = Instant::min();  // when a command last found the memory not full
+  std::set<uint64_t> evicted_mounts_;         // by MountDescription::token
   Instant evictions_read_ = Instant::min();
 };
 

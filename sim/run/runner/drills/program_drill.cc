@@ -1,8 +1,5 @@
 // Runs a generated program on a small cluster of its own (sim/run/workloads/programs/README.md).
 
-#include <deque>
-#include <utility>
-
 #include "nodes/chunk/chunk_node.h"
 #include "nodes/metadata/metadata_node.h"
 #include "nodes/metadata/state/memory_gauge.h"
@@ -82,35 +79,12 @@ Task<> perform_drilled_program(OperatorClients clients, RunContext run, Tally& t
 
 constexpr uint64_t kLittleMemoryBytes = 256 * limits::kKiB;
 
-// The log entries that are so new that no server can have compacted them away.
-class NewestEntries {
- public:
-  void add(Instant now, const raft::Entry& entry) {
-    entries_.emplace_back(now, entry.payload.size());
-    bytes_ += entry.payload.size();
-  }
-  uint64_t bytes(Instant now) {
-    for (; !entries_.empty() && entries_.front().first + kNewFor < now; entries_.pop_front())
-      bytes_ -= entries_.front().second;
-    return bytes_;
-  }
-
- private:
-  static constexpr Duration kNewFor = 200ms;
-
-  std::deque<std::pair<Instant, uint64_t>> entries_;
-  uint64_t bytes_ = 0;
-};
-
-// Older log entries must never fill a small memory. The rows of a long program rightly can, and its
-// model does not know the refusals that follow; memory_drill.cc tests those.
-bool have_outgrown_memory(const MergedLog& log, uint64_t newest_entry_bytes) {
-  constexpr uint64_t kOlderEntriesPercent = 5;
+// The logs must never fill a small memory. The rows of a long program rightly can, and its model
+// does not know the refusals that follow; memory_drill.cc tests those.
+bool have_outgrown_memory(const MergedLog& log) {
   uint64_t bytes = 0;
   for (const metadata::Tables* group : log.tables()) bytes += nodes::MemoryGauge::bytes_of(*group);
-  return bytes * 100 >= kLittleMemoryBytes * limits::kMemoryHighPercent ||
-         (bytes + newest_entry_bytes) * 100 >=
-             kLittleMemoryBytes * (limits::kMemoryFullPercent - kOlderEntriesPercent);
+  return bytes * 100 >= kLittleMemoryBytes * limits::kMemoryHighPercent;
 }
 
 }  // namespace
@@ -133,12 +107,8 @@ RunResult run_program_drill(uint64_t seed, Drill drill, bool secure, const RunOp
                         static_cast<uint16_t>(server.listen.port + number)};
     published[server.advertise] = server.listen;
   };
-  NewestEntries newest;
   DrillFixture fixture(seed, scenario.cluster, options, tuning);
   World& world = fixture.world();
-  if (has_little_memory)
-    fixture.watch().on_commit(
-        [&newest, &world](GroupId, const raft::Entry& entry) { newest.add(world.now(), entry); });
   for (const auto& [from, to] : published) world.fabric().forward(from, to);
   CensusTaker census(fixture.cluster(), fixture.watch(), fixture.violations());
   UsabilityWatch usability(fixture.cluster(), fixture.watch(), census);
@@ -154,7 +124,7 @@ RunResult run_program_drill(uint64_t seed, Drill drill, bool secure, const RunOp
     const Instant next_look = world.now() + 2s;
     // One restore can fill the memory within milliseconds, so each event is checked.
     while (has_little_memory && world.step_until(next_look)) {
-      if (!have_outgrown_memory(census.log(), newest.bytes(world.now()))) continue;
+      if (!have_outgrown_memory(census.log())) continue;
       ++fixture.tally()["programs_outgrew_memory"];
       world.host("program").crash();
       return fixture.result();
