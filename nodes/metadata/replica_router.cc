@@ -53,7 +53,10 @@ Task<> ReplicaRouter::drive(Nursery& children) {
     ~ExitGuard() { children = nullptr; }
   } const leave{children_ = &children};
   for (const auto& [group, hosted] : replicas_) children.spawn(hosted.replica->run());
-  while (!shared_.directory.partitioned()) co_await shared_.root.stepped().wait();
+  // A removed server never applies the root group's log after a restart, but may lead another
+  // group.
+  while (!shared_.directory.partitioned() && replicas_.size() == 1)
+    co_await shared_.root.stepped().wait();
   for (;; co_await shared_.env.sleep(kStatusReportEvery)) co_await exchange_status_reports();
 }
 

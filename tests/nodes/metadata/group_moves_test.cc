@@ -1,7 +1,8 @@
-// An operator moves a group that has no leader.
+// Groups move although they have no leader, or a leader that has left the cluster.
 #include <cstdint>
 
 #include "nodes/client/admin/group_steps.h"
+#include "sim/mutants/mutation.h"
 
 #include "tests/nodes/metadata/group_stage.h"
 
@@ -44,6 +45,51 @@ TEST_CASE("a move waits for its group's election, and is refused only without a 
       options.tick = 100ms;
     }).play(move_without_leader);
   }
+}
+
+template <bool kMovesAway>
+Task<> restart_removed_member(Stage& stage) {
+  Env& env = *stage.env;
+  GroupAdmin& admin = *stage.admin;
+  const GroupsChange split{.action = GroupsChange::Action::kSplit, .into = 2};
+  co_await stage.settled({1, 2, 3});
+  REQUIRE((co_await split_groups(env, admin, split, [](const auto&) {})).has_value());
+  stage.start(4);
+  stage.start(5);
+  co_await stage.settled({1, 2, 3, 4, 5});
+  const GroupsChange move{.action = GroupsChange::Action::kMove,
+                          .group = GroupId(32768),
+                          .servers = {name_of(1), name_of(2), name_of(3)}};
+  REQUIRE((co_await change_groups_patiently(env, admin, move)).has_value());
+  co_await env.sleep(2s);
+  co_await stage.settled({1, 2, 3, 4, 5});
+  REQUIRE((co_await admin.change({.remove = name_of(3)})).has_value());
+  co_await env.sleep(10ms);
+  // The group has not moved yet, and needs server 3 for its election.
+  for (uint32_t number = 1; number <= 3; ++number) stage.server(number).power_off();
+  stage.start(3);
+  co_await env.sleep(1s);
+  stage.start(1);
+  co_await env.sleep(20s);
+  const auto view = co_await admin.change_groups({});
+  REQUIRE(view.has_value());
+  const auto& group = view->groups.back();
+  CHECK_EQ(group.available, kMovesAway);
+  CHECK_EQ(std::ranges::count(group.voters, NodeId(3), &proto::GroupVoter::node) == 0, kMovesAway);
+}
+
+TEST_CASE("a group moves away from a removed server that leads it after a restart") {
+  // Without a snapshot, that server has no state of the root group.
+  const auto tune = [](RaftServerOptions& options) { options.snapshot_after_bytes = limits::kMiB; };
+  for (uint64_t seed = 1; seed <= 3; ++seed) {
+    CAPTURE(seed);
+    Stage(seed, nullptr, tune).play(restart_removed_member<true>);
+  }
+#ifdef DOGFS_MUTANTS
+  mutation::plant("M9221");
+  Stage(1, nullptr, tune).play(restart_removed_member<false>);
+  mutation::plant("");
+#endif
 }
 
 }  // namespace
