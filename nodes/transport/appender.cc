@@ -119,7 +119,9 @@ struct Appender::Attempt {
   // Whatever refuses the last attempt says nothing of those before.
   void fail_with(Error error) {
     if (doubtful) {
-      const bool overtaken = error.is(Code::kNotFound) || error.is(ErrorReason::kChangedMeanwhile);
+      const bool overtaken =
+          error.is(Code::kNotFound) ||
+          outcome_of(Code::kUnavailable, error.reason).remedy == Remedy::kBeginAnew;
       error = next_step(std::move(error), RequestKind::kAppliedOnce, Applied::kMaybe).report;
       if (overtaken) error.reason = ErrorReason::kChangedMeanwhile;
       error = error.in(
