@@ -83,6 +83,10 @@ bool ErrorJudge::is_explained(Instant began, const Error& error, Needs needs) {
     return began < cause.until && cause.codes.has(error.code);
   };
   if (std::ranges::any_of(causes_, explains)) return true;
+  // Only a block's log tells which records it has. The product's grace outlasts every append.
+  if (error.message.contains("it was sent too long ago to find out") &&
+      now() - began > scenario_.cluster.deletion_grace)
+    return true;
   // The leader has answered, so only the silence of another server needs a cause.
   if (error.is(ErrorReason::kRefusedAfterDoubt)) needs = kEveryMetadataServer;
   if (kOutageCodes.has(error.code))
