@@ -56,11 +56,12 @@ std::set<InodeId> FileRecords::mappable_by(const std::set<uint32_t>& users) cons
 
 void FileRecords::add(const HandleRecord& record) {
   count_mapper(record, 1);
-  handles_[record.handle] = {record, handover_.handles.add(record)};
+  handles_[record.handle] = {record, std::nullopt};
 }
 
-void FileRecords::keep_ticket(HandleNumber handle, const metadata::Opening& opening) {
-  const auto slot = handles_.at(handle).slot;
+void FileRecords::hand_over(HandleNumber handle, const metadata::Opening& opening) {
+  Handle& given = handles_.at(handle);
+  const auto slot = given.slot = handover_.handles.add(given.record);
   if (!slot) return;
   TicketRecord& kept = handover_.tickets.at(*slot) = {};
   if (opening.ticket.size() != kept.ticket.size() || opening.path.size() >= kept.path.size())

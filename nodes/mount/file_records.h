@@ -18,11 +18,11 @@ class FileRecords {
  public:
   explicit FileRecords(Handover& handover);
 
-  // Records an open handle. If the table is full the handle works, but does not survive a crash.
   void add(const HandleRecord& record);
   void remove(HandleNumber handle);
-  // Must follow each add().
-  void keep_ticket(HandleNumber handle, const metadata::Opening& opening);
+  // Lets the handle survive a crash, unless the table is full. Call it last before the reply: the
+  // kernel never releases a handle that it has not got.
+  void hand_over(HandleNumber handle, const metadata::Opening& opening);
   metadata::Opening ticket_of(HandleNumber handle) const;
   // The handle's file, even if the handle is revoked; 0 for an unknown handle.
   InodeId file_of(HandleNumber handle) const;

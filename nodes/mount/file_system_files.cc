@@ -86,7 +86,6 @@ Opened FileSystem::add_handle(const Caller& caller, const InodePointer& inode, O
                       .is_encrypted = inode->layout && !inode->layout->key_name.empty()};
   inode->name.copy(record.name.data(), record.name.size() - 1);
   parts_.records.add(record);
-  parts_.records.keep_ticket(record.handle, inode->ticket);
   describe(inode, record);
   return {record.handle, is_direct(mode)};
 }
@@ -178,7 +177,9 @@ Task<ErrnoResult<Opened>> FileSystem::open(Caller caller, NodeNumber node, OpenM
     co_return retry ? refuse(ENOENT) : retries_.retry_open(caller.thread, node);
   CO_TRY(inode, parts_.inodes.held(node));
   if (inode->is_directory()) co_return refuse(EISDIR);
-  co_return co_await open_inode(caller, std::move(inode), mode, retry || caller.thread == 0);
+  CO_TRY(opened, co_await open_inode(caller, inode, mode, retry || caller.thread == 0));
+  parts_.records.hand_over(opened.handle, inode->ticket);
+  co_return opened;
 }
 
 // Opens a file that another client created after both of the kernel's lookups. The kernel takes the
@@ -198,9 +199,12 @@ Task<MountResult<Created>> FileSystem::open_existing(Caller caller, InodePointer
   CO_TRY(opened, co_await open_inode(caller, inode, mode, true));
   MountResult<> cut;
   if (mode.truncates) cut = co_await change_inode(caller.uid, inode, {.reshape = {{.length = 0}}});
-  if (cut) co_return Created{entry_for_kernel(inode), opened};
-  co_await release(opened.handle);
-  co_return refuse(cut.error());
+  if (!cut) {
+    co_await release(opened.handle);
+    co_return refuse(cut.error());
+  }
+  parts_.records.hand_over(opened.handle, inode->ticket);
+  co_return Created{entry_for_kernel(inode), opened};
 }
 
 Task<ErrnoResult<Created>> FileSystem::create(Caller caller, NodeNumber directory, std::string name,
@@ -216,6 +220,7 @@ Task<ErrnoResult<Created>> FileSystem::create(Caller caller, NodeNumber director
       if (writer != 0) state.writer = writer;
       state.has_written = mode.writes;
       const Opened opened = add_handle(caller, *made, mode);
+      parts_.records.hand_over(opened.handle, (*made)->ticket);
       co_return Created{barrier_.lend(directory, stored_name(name), entry_for_kernel(*made), asked),
                         opened};
     }

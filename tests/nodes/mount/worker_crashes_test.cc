@@ -197,6 +197,35 @@ TEST_CASE("without its session, a write is repeated only if the file proves that
   CHECK_EQ(stored_after({.appends = true, .has_rival = true, .loses_session = true}), "oldnew EIO");
 }
 
+// Another client has created the file after the kernel's lookup, so the open itself truncates it.
+sim::posix::SystemCall<> create_existing_file(sim::posix::Kernel* kernel) {
+  CO_TRY_VOID(co_await kernel->file_system().create({}, mount::kRootNode, "file", 0644,
+                                                    {.writes = true, .truncates = true}));
+  co_return mount::ErrnoResult<>();
+}
+
+TEST_CASE("an open that a crash has cut leaves no handle, which would keep the file's node") {
+  LocalCluster cluster({.chunks = 1, .policy = "rep-1"});
+  CutRequest request(cluster.metadata, true, [](const metadata::Operation& operation) {
+    return std::holds_alternative<metadata::WriteInode>(operation);
+  });
+  REQUIRE(cluster.run([&](Env& env, Client& client) -> Task<> {
+    sim::posix::Kernel kernel(env, client,
+                              {.memory_bytes = 4 << 20, .leases = false, .nodes_max = 1},
+                              {.prunes = false, .own_client = cluster.client_options});
+    MemorySource bytes(std::string("bytes"));
+    CHECK(co_await client.put("/file", bytes, {}));
+    CHECK(co_await kernel.serve([&]() -> Task<> {
+      CHECK_FALSE(co_await kernel.crash_during(create_existing_file(&kernel), 100ms));
+      CHECK(co_await kernel.look_up(kernel.root(), "file", 1));
+      const auto other = co_await kernel.open(kernel.root(), "other", {1, {.reads = true}, true});
+      co_await env.sleep(5s);
+      CHECK_FALSE(kernel.has_surplus(1));
+      CHECK(co_await kernel.close(other.value()));
+    }));
+  }));
+}
+
 bool survives_late_removal() {
   LocalCluster cluster({.chunks = 1, .policy = "rep-1"});
   CutRequest request(cluster.metadata, true, [](const metadata::Operation& operation) {
