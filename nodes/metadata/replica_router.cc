@@ -53,8 +53,8 @@ Task<> ReplicaRouter::drive(Nursery& children) {
     ~ExitGuard() { children = nullptr; }
   } const leave{children_ = &children};
   for (const auto& [group, hosted] : replicas_) children.spawn(hosted.replica->run());
-  // A removed server never applies the root group's log after a restart, but may lead another
-  // group.
+  // A removed server never applies the root group's log after a restart. It may still lead another
+  // group, which counts as lost without its reports.
   while (!shared_.directory.partitioned() && replicas_.size() == 1)
     co_await shared_.root.stepped().wait();
   for (;; co_await shared_.env.sleep(kStatusReportEvery)) co_await exchange_status_reports();

@@ -83,7 +83,8 @@ bool ErrorJudge::is_explained(Instant began, const Error& error, Needs needs) {
     return began < cause.until && cause.codes.has(error.code);
   };
   if (std::ranges::any_of(causes_, explains)) return true;
-  // Only a block's log tells which records it has. The product's grace outlasts every append.
+  // Only an append block's log tells which records it has. A run with a short deletion grace may
+  // delete that log while a writer still repeats a record.
   if (error.message.contains("it was sent too long ago to find out") &&
       now() - began > scenario_.cluster.deletion_grace)
     return true;
